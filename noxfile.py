@@ -454,7 +454,7 @@ def bench(session: nox.Session) -> None:
         ("operator", "prepare"),
     ):
         run(session, "python", f"packages/{package}/benchmarks/{name}.py", *session.posargs)
-    for name in ("relay", "wake", "rumble", "hidraw"):
+    for name in ("relay", "wake", "rumble", "hidraw", "busy"):
         command = ("python", f"packages/uinputrelay/benchmarks/bench_{name}.py")
         # With icount the guest's CPU time does not depend on the host, but the elapsed time does:
         # bench_relay.py can need more than the 10 minutes after which a program is otherwise ended.

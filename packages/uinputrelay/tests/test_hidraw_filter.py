@@ -151,6 +151,24 @@ def test_the_short_report_of_a_simple_dualshock_has_its_controls_and_no_finger()
     assert (list(report[3:12]), report[37]) == ([10, 20, 30, 40, 0x28, 0, 0, 50, 60], 0x80)
 
 
+@pytest.mark.parametrize(
+    ("report", "offset"),
+    [
+        (_filter.at_rest(DUALSENSE), 54),
+        (_filter.at_rest(DUALSHOCK), 32),
+        (_filter.input_report(DUALSHOCK, b"\x01" + bytes(9)), 32),
+    ],
+    ids=["a sleeping DualSense", "a sleeping DualShock 4", "a clone without a charge"],
+)
+def test_an_unknown_charge_is_not_a_level_that_a_battery_can_have(report, offset):
+    assert (report[offset] & 0x0F, report[offset] & 0x10) == (15, 0x10)
+
+
+def test_the_calibration_of_a_dualshock_on_usb_is_converted():
+    ideal = DUALSHOCK.features
+    assert _filter.calibrations_from_usb(ideal[2]) == {2: ideal[2], 5: ideal[5]}
+
+
 PLAIN = Snapshot("Pad", 5, 0x054C, 0x0CE6, 1)
 
 

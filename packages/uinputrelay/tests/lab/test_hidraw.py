@@ -14,6 +14,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from kubectl_bluetooth.test_command.probe import is_measured
 from uinputrelay import Client, DesiredNode, DesiredPeripheral, DesiredState, ReservedNumber
 from uinputrelay._hidraw import _device, _kernellog, _mirror
 from uinputrelay.inputs._ownership import select_by_address
@@ -283,6 +284,33 @@ def test_the_motors_and_triggers_stop_when_the_program_ends(bench, pad, program)
     bench.until(shows(pad, (100, 0), "#00ff00", WEAPON), "the effects")
     program.close()
     bench.until(shows(pad, (0, 0), "#00ff00", 5), "the end of the effects")
+
+
+@BOTH
+def test_the_colour_of_a_program_that_ends_at_once_arrives_and_stays(
+    bench, model, pad, link, state
+):
+    bench.until(lambda _: pad.shown.color, "the lights of the driver")
+    with closing(Program(state.path, model)) as script:
+        script.set_everything()
+    bench.until(shows(pad, (0, 0), "#00ff00", 5), "the colour")
+    link.close()
+    bench.wait_disconnected()
+    pad = link.enter_context(on_radio(model, ADDRESS))
+    bench.until(shows(pad, (0, 0), "#00ff00", 5), "the colour after a sleep")
+
+
+@BOTH
+def test_a_gamepad_that_is_first_used_on_its_cable_gives_its_calibration(
+    bench, model, link, peripheral
+):
+    link.close()
+    bench.wait_disconnected()
+    state = bench.apply(replace(peripheral, cable=True)).peripherals[0].hidraw
+    with closing(Program(state.path, model)) as program:
+        assert not is_measured(program.ask(_GET_FEATURE, 5))
+        with on_cable(model, ADDRESS):
+            bench.until(lambda _: is_measured(program.ask(_GET_FEATURE, 5)), "the calibration")
 
 
 def test_the_gamepad_gets_at_most_a_hundred_reports_a_second(bench, pad, program):

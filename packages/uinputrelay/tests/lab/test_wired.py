@@ -6,6 +6,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from bluezclient import Address, kernel_battery
 from inputid import codes
 from uinputrelay import DesiredNode, DesiredPeripheral, Engine, Lights
 from uinputrelay.inputs._ownership import select_by_address
@@ -14,6 +15,7 @@ from uinputrelay.mirrors._udevrule import PROPERTY
 from harness.bluetooth import inputs
 from harness.bluetooth.cable import RADIO, on_cable, on_radio
 from harness.bluetooth.controllers.models import MODELS
+from harness.waiting import wait_until
 
 from .devices import ADDRESS, OTHER, PREFIX, key
 from .game import FULL, Game
@@ -153,3 +155,28 @@ def test_only_the_gamepad_on_its_cable_is_hidden_from_the_host(
         bench.until(lambda _: any(node.uniq.upper() == OTHER for node in inputs.nodes()), "both")
         bench.until(lambda _: set(hidden_nodes(ADDRESS)) == {exclusive}, "udev's rule")
         assert not any(hidden_nodes(OTHER))
+
+
+@pytest.mark.parametrize("model", ["dualshock"], indirect=True)
+def test_a_clone_with_another_product_id_on_usb_uses_its_cable(
+    bench, model, link, peripheral, read
+):
+    reader = read(gamepad_mirror(bench).path)
+    link.close()
+    bench.wait_disconnected()
+    (other_id,) = {0x05C4, 0x09CC} - {model.ids[1]}
+    with on_cable(replace(model, ids=(model.ids[0], other_id, model.ids[2])), ADDRESS) as wired:
+        wait_for_link(bench, on_cable=True)
+        tap(bench, wired, reader)
+
+
+@ALL
+def test_the_kernel_knows_the_charge_of_a_gamepad_on_its_cable(model):
+    """The operator finds that battery by the gamepad's Bluetooth address."""
+    with on_cable(model, ADDRESS) as wired:
+
+        def charge():
+            wired.release()
+            return kernel_battery(Address(ADDRESS))
+
+        assert wait_until(charge, "the charge")

@@ -40,6 +40,7 @@ class _Effect(NamedTuple):
     flags: Mapping[int, int]
     fields: slice
     modes: Container[int] = _ANY
+    is_light: bool = False
 
 
 class Model(NamedTuple):
@@ -78,10 +79,14 @@ _TRIGGER_OFF = b"\x05".ljust(11, b"\0")
 _CENTRED = b"\x80" * 4
 _NO_FINGER = b"\x80"
 _ALTERNATING = (1, -1) * 3
+# These values of the battery's byte mean an error to hid-playstation, and "unknown" to SDL 3. SDL 2
+# has no such value, and would warn of an empty battery if the lower four bits were zero.
+_UNKNOWN_CHARGE = b"\xff"
+_UNKNOWN_CHARGE_OF_DUALSHOCK = b"\x1f"
 
 DUALSENSE = Model(
     input_header=b"\x31\x00",
-    first_input=b"\x31\x00" + bytes(52) + b"\xf0",  # the state of the battery is unknown
+    first_input=b"\x31\x00" + bytes(52) + _UNKNOWN_CHARGE,
     rest={
         0: _CENTRED + bytes(2),  # sticks and triggers
         7: b"\x08\x00\x00\x00",  # direction pad and buttons
@@ -95,15 +100,15 @@ DUALSENSE = Model(
         _Effect({0: 0x03, 38: 0x04}, slice(2, 4)),  # motors
         _Effect({0: 0x04}, slice(10, 21), _TRIGGER_MODES),  # right trigger
         _Effect({0: 0x08}, slice(21, 32), _TRIGGER_MODES),  # left trigger
-        _Effect({1: 0x10}, slice(43, 44)),  # player lights
-        _Effect({1: 0x04}, slice(44, 47)),  # light bar
+        _Effect({1: 0x10}, slice(43, 44), is_light=True),  # player lights
+        _Effect({1: 0x04}, slice(44, 47), is_light=True),  # light bar
     ),
     off=(b"\x0f".ljust(10, b"\0") + 2 * _TRIGGER_OFF).ljust(47, b"\0"),
     features={0x05: _calibration(0x05, 41, _ALTERNATING), 0x20: _signed(_FEATURE, b"\x20", 64)},
 )
 DUALSHOCK = Model(
     input_header=b"\x11\xc0\x00",
-    first_input=b"\x11\xc0\x00",
+    first_input=b"\x11\xc0\x00" + bytes(29) + _UNKNOWN_CHARGE_OF_DUALSHOCK,
     rest={
         0: _CENTRED + b"\x08" + bytes(4),  # sticks, direction pad, buttons and triggers
         12: bytes(6),  # gyroscope
@@ -115,8 +120,8 @@ DUALSHOCK = Model(
     usb_output=b"\x05".ljust(32, b"\0"),
     effects=(
         _Effect({0: 0x01}, slice(3, 5)),  # motors
-        _Effect({0: 0x02}, slice(5, 8)),  # light bar
-        _Effect({0: 0x04}, slice(8, 10)),  # blinking
+        _Effect({0: 0x02}, slice(5, 8), is_light=True),  # light bar
+        _Effect({0: 0x04}, slice(8, 10), is_light=True),  # blinking
     ),
     off=b"\x05".ljust(10, b"\0"),
     features={
@@ -169,6 +174,19 @@ def with_checksum(feature: bytes | bytearray) -> bytes:
     return _signed(_FEATURE, bytes(feature[:-4]), len(feature))
 
 
+def calibrations_from_usb(report: bytes) -> dict[int, bytes]:
+    """Return a DualShock 4's two calibration reports, given the one that it has on USB.
+
+    The report 0x05 lists the three positive limits of the gyroscope before the negative ones, and
+    the report 0x02 alternates (hid-playstation.c, dualshock4_get_calibration_data).
+    """
+    limits = struct.unpack_from("<6h", report, 7)
+    reordered = (
+        b"\x05" + report[1:7] + struct.pack("<6h", *limits[::2], *limits[1::2]) + report[19:]
+    )
+    return {0x02: report, 0x05: _signed(_FEATURE, reordered, len(DUALSHOCK.features[0x05]))}
+
+
 def with_report(model: Model, effects: bytes, report: bytes) -> bytes:
     """Return the effects after a program has written ``report``. No effects are b""."""
     # SDL sends a report without a checksum to test the connection, which a gamepad ignores too.
@@ -192,6 +210,17 @@ def without_motors(model: Model, effects: bytes) -> bytes:
     """Return the effects with both motors at a standstill."""
     fields = model.effects[0].fields
     return effects and effects[: fields.start] + bytes(2) + effects[fields.stop :]
+
+
+def only_lights(model: Model, effects: bytes) -> bytes:
+    """Return the effects with the motors and the triggers switched off. The lights stay."""
+    kept = bytearray(model.off)
+    for effect in model.effects:
+        if effect.is_light:
+            kept[effect.fields] = effects[effect.fields]
+            for offset, bits in effect.flags.items():
+                kept[offset] |= effects[offset] & bits
+    return bytes(kept)
 
 
 def output_report(model: Model, effects: bytes, *, on_usb: bool) -> bytes:

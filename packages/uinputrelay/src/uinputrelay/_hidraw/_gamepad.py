@@ -10,9 +10,10 @@ from pathlib import Path
 
 from ..inputs._addresses import HidDevice
 from ..inputs._cable import is_on_usb
-from ._filter import DUALSENSE, Model, output_report, with_checksum
+from ._filter import DUALSENSE, Model, calibrations_from_usb, output_report, with_checksum
 
 _HIDIOCGFEATURE = 0xC0004807  # include/uapi/linux/hidraw.h, without the size in bits 16 to 29
+_CALIBRATION_ON_USB = 0x02  # the number of that feature report of a DualShock 4
 
 
 class Gamepad:
@@ -40,16 +41,24 @@ class Gamepad:
 
         Each request can take five seconds.
         """
-        copies: dict[int, bytes] = {}
         if self._on_usb and self._model is not DUALSENSE:
-            return copies  # on USB, a DualShock 4 has other reports than on Bluetooth
-        for number, default in self._model.features.items():
-            report = bytearray([number]).ljust(len(default), b"\0")
-            with suppress(OSError):
-                size = fcntl.ioctl(self.fd, _HIDIOCGFEATURE | len(report) << 16, report)
-                if size == len(report) and report[0] == number:
-                    copies[number] = with_checksum(report) if self._on_usb else bytes(report)
+            # On USB, a DualShock 4 has other reports than on Bluetooth.
+            calibration = self._feature(_CALIBRATION_ON_USB)
+            return calibrations_from_usb(calibration) if calibration else {}
+        copies: dict[int, bytes] = {}
+        for number in self._model.features:
+            if report := self._feature(number):
+                copies[number] = with_checksum(report) if self._on_usb else report
         return copies
+
+    def _feature(self, number: int) -> bytes:
+        """Return a feature report, or b"" unless the gamepad sends it completely."""
+        report = bytearray([number]).ljust(len(self._model.features[number]), b"\0")
+        with suppress(OSError):
+            size = fcntl.ioctl(self.fd, _HIDIOCGFEATURE | len(report) << 16, report)
+            if size == len(report) and report[0] == number:
+                return bytes(report)
+        return b""
 
     def close(self) -> None:
         """Close the device."""

@@ -101,5 +101,6 @@ class Requests:
             self.opened_at = time.monotonic()
         self.is_open = kind == _OPEN
         if kind == _CLOSE and self.effects:
-            # A game that has crashed must not leave the motors running.
-            self.effects = self._model.off
+            # A game that has crashed must not leave the motors running. A script that sets a colour
+            # and ends at once expects the colour to stay.
+            self.effects = _filter.only_lights(self._model, self.effects)

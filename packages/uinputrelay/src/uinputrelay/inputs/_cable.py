@@ -20,6 +20,9 @@ from ._discovery import InputNode
 
 _HID_DEVICES = Path("/sys/bus/hid/devices")
 _USB = "0003"  # BUS_USB of linux/input.h
+# The ids of both revisions (drivers/hid/hid-ids.h). A common clone has one of them on the radio and
+# the other on USB (GaryOderNichts/Bloopair, issue 97).
+_DUALSHOCK_4 = {(0x054C, 0x05C4), (0x054C, 0x09CC)}
 
 
 def addresses_on_usb(devices: Path = _HID_DEVICES) -> frozenset[str]:
@@ -45,12 +48,14 @@ def claiming(address: str, input_nodes: Iterable[InputNode]) -> list[InputNode]:
 def as_on_radio(wired: Snapshot, peripheral: DesiredPeripheral) -> Snapshot | None:
     """Return the listed snapshot that a node on USB may feed, or None.
 
-    The two have to be equal except for the name, the bus and the version. Any other node would get
-    a new mirror, and the containers would lose theirs.
+    The two have to be equal except for the name, the bus, the version, and another product id of
+    the same model. Any other node would get a new mirror, and the containers would lose theirs.
     """
     for node in peripheral.nodes:
         listed = node.snapshot
         renamed = replace(wired, name=listed.name, bus=listed.bus, version=listed.version)
+        if {(wired.vendor, wired.product), (listed.vendor, listed.product)} <= _DUALSHOCK_4:
+            renamed = replace(renamed, product=listed.product)
         if renamed.fingerprint == listed.fingerprint and not listed.can_type:
             return listed
     return None

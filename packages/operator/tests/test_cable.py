@@ -3,10 +3,15 @@
 from dataclasses import replace
 
 import pytest
+from bluetooth_operator.kinds.conditions import rfc3339
+from bluetooth_operator.kinds.peripheral import LastBattery
+from bluetooth_operator.observe.batteries import Batteries
 from bluetooth_operator.plan.claims.relay_state import desired_state
 from bluetooth_operator.plan.claims.resource_slice import devices
+from bluetooth_operator.plan.controllers.battery import last_battery
 from bluetooth_operator.plan.controllers.connected_condition import connected_condition
 from bluetooth_operator.plan.controllers.controller import controllers
+from bluezclient import Battery
 from uinputrelay import Observed, PeripheralState
 
 from .conftest import PAD, PAD_NODE, REMOTE_NODE
@@ -63,7 +68,7 @@ def test_a_gamepad_on_its_cable_is_not_disconnected_for_being_idle(build, on_cab
         ({}, PAD_NODE, f"To play over the cable, run: {COMMAND}"),
         ({}, REMOTE_NODE, "Then press a button."),
         ({"trusted": False}, PAD_NODE, "Then press a button."),
-        (ALLOWED, PAD_NODE, "unplug the cable and plug it in again."),
+        (ALLOWED, PAD_NODE, "Unplug it, or plug it into a charger instead."),
     ],
     ids=["a gamepad", "a device that types", "blocked", "allowed but without input nodes"],
 )
@@ -88,3 +93,39 @@ def test_a_restart_of_the_relay_does_not_evict_a_pod_that_plays_on_the_cable(
     world = replace(build.world(device=build.pad(connected=False), cluster=cluster), relay=relay)
     keys = [taint.key for taint in devices(world)[0].taints]
     assert ("bluetooth.liken.sh/disconnected" in keys) == is_tainted
+
+
+def with_charge(build, spec, charge, *, on_usb=True, reason="Asleep"):
+    """The gamepad was empty when its radio link ended, and the kernel shows `charge` now."""
+    peripheral = build.peripheral_object(**spec)
+    peripheral["status"] = {
+        "lastBattery": {"percentage": 5, "low": True},
+        "conditions": [{"type": "Connected", "status": "False", "reason": reason}],
+    }
+    state = PeripheralState(PAD.colons, on_usb=on_usb, on_cable=on_usb and bool(spec))
+    return build.world(
+        device=build.pad(connected=False),
+        cluster=build.cluster(peripherals=[peripheral], bonds=[build.stored(PAD_NODE)]),
+        relay=Observed((state,)),
+        batteries={PAD: charge},
+    )
+
+
+@pytest.mark.parametrize("spec", [ALLOWED, {}], ids=["it plays", "it only charges"])
+@pytest.mark.parametrize("percentage", [5, 85])
+def test_a_gamepad_that_charges_on_the_node_shows_its_charge_and_is_not_low(
+    build, spec, percentage
+):
+    world = with_charge(build, spec, Battery(percentage=percentage, charging=True))
+    assert last_battery(world, controllers(world)[0]) == LastBattery(percentage, low=False)
+
+
+def test_the_charge_gets_the_time_at_which_the_cable_was_pulled(build):
+    world = with_charge(build, {}, Battery(percentage=85), on_usb=False, reason="OnUsbCable")
+    assert last_battery(world, controllers(world)[0]).time == rfc3339(world.now)
+
+
+def test_the_kernel_is_asked_for_the_charge_of_a_gamepad_on_usb(build):
+    world = plugged_in(build, {})
+    batteries = Batteries(lambda: world.bluez, lambda: None, relay=lambda: world.relay)
+    assert batteries._unknown() == [PAD]

@@ -33,6 +33,8 @@ IPEGA = replace(PAD_WITH_KEYS, name="ipega gamepad controller")
 WHEEL, FLIGHT_STICK = node(STICK_BUTTONS, (0, 2, 5)), node(STICK_BUTTONS, (0, 1, 5, 6, 16, 17))
 # The keys of drivers/hid/hid-wiimote-modules.c.
 WII_REMOTE = node((103, 105, 106, 108, 0x101, 0x102, 0x130, 0x131, 0x13C, 0x197, 0x19C))
+# Some of the keys of drivers/hid/hid-sony.c, with all its buttons of a gamepad.
+BD_REMOTE = node((*range(1, 12), *ARROWS, 119, 128, 139, 256, 310, 311, 312, 313, 315, 317, 318))
 STRAY_AXES, MOUSE = node(axes=(0, 1, 3, 4)), node((0x110, 0x111), relative=(0, 1))
 
 # A device, by its input nodes and its class of device -> its kind.
@@ -63,6 +65,11 @@ KINDS = {
     "a remote": ([node(ARROWS), MOUSE], SAYS_REMOTE, "remote"),
     "a remote with gamepad controls": ([node(ARROWS), PAD], SAYS_KEYBOARD, "remote"),
     "the same or a gamepad, as 0.3.0 had it": ([node(ARROWS), PAD], SAYS_REMOTE, "gamepad"),
+    "Sony's Blu-ray remote": ([BD_REMOTE], SAYS_REMOTE, "remote"),
+    "the same if it announces nothing": ([BD_REMOTE], SAYS_NOTHING, "remote"),
+    "a pad without sticks whose d-pad is arrows": (
+        [node((*ARROWS, *PAD_BUTTONS))], SAYS_REMOTE, "gamepad",
+    ),
     "a Wii Remote, which udev calls a joystick": ([WII_REMOTE], SAYS_JOYSTICK, "gamepad"),
     "a mouse with keys": ([MOUSE, node(VOLUME)], SAYS_MOUSE, "mouse"),
     "a mouse with stray axes": ([MOUSE, STRAY_AXES], SAYS_MOUSE, "mouse"),

@@ -13,8 +13,8 @@ from pathlib import Path
 from typing import Any, NamedTuple
 from unittest import mock
 
+from kubectl_bluetooth import rollout
 from kubectl_bluetooth.kubectl import Kubectl, Object
-from kubectl_bluetooth.workloads import rollout
 from kubectl_bluetooth.workloads.use import Options, use
 
 from ..values import CLAIM, api_objects

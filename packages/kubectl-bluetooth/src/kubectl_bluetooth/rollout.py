@@ -6,14 +6,14 @@ import time
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from .. import read_cluster
-from ..kubectl import Kubectl, Object
-from ..shared.diagnosis.checks import Diagnosis, Step, about, diagnose
-from ..shared.diagnosis.cluster import Cluster, Workload, annotations_of, claims_of
-from ..shared.diagnosis.programs import Program, containers_with, program_of
-from ..shared.finding import Finding
-from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM
-from ..terminal import Terminal
+from . import read_cluster
+from .kubectl import Kubectl, Object
+from .shared.diagnosis.checks import Diagnosis, Step, about, diagnose
+from .shared.diagnosis.cluster import Cluster, Workload, annotations_of, claims_of
+from .shared.diagnosis.programs import Program, containers_with, program_of
+from .shared.finding import Finding
+from .shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM
+from .terminal import Terminal
 
 INTERVAL = 2.0  # seconds
 # How long a pod must keep running to count as started. Kubernetes reports a program that fails

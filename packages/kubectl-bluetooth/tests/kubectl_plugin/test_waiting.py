@@ -198,3 +198,11 @@ def test_watch_prints_a_line_for_an_unpairing(terminal, capsys):
     events = [Event("ADDED", free), None, Event("DELETED", READY), None]
     listing.watch_peripherals(RecordedKubectl({}, events), terminal, "")
     assert "  unpaired  " in capsys.readouterr().out.splitlines()[-1]
+
+
+@pytest.mark.parametrize(("wanted", "paired"), [("remote", "gamepad"), ("gamepad", "remote")])
+def test_the_advice_names_the_field_that_corrects_the_kind_of_a_device(wanted, paired):
+    wish = Requirements(preset="kiosk") if wanted == "remote" else Requirements(players=1)
+    cluster = cluster_with(PAD | {"inputKind": paired})
+    found = find_unmatched_request(cluster, devices_of(template(GAME, wish)))
+    assert f"set spec.inputKind of its Peripheral to {wanted}" in found.text

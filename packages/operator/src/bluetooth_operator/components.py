@@ -17,6 +17,7 @@ from draplugin import (
 )
 from draplugin.driver.cdi import Store
 from draplugin.kube import Api
+from uinputrelay import Observed
 
 from . import names
 from .act.action_handler import ActionHandler
@@ -44,6 +45,7 @@ from .observe.batteries import Batteries
 from .observe.datastore_restore import Restores
 from .observe.le_faults import LeFaultWatch
 from .observe.objects import Objects
+from .observe.radio_input import frames_by_radio
 from .observe.sources import Sampled, Sources
 from .wakeup import ObservedStore, PluginRecorder, Wakeup
 from .world import World
@@ -109,11 +111,20 @@ class Components:
         self._action_handler = self._create_action_handler()
         self.dispatcher = self._create_dispatcher(measurements)
 
-        self.batteries = Batteries(lambda: bluez.state, wakeup)
-        self.radios = RadioWatch(lambda: bluez.state, wakeup)
+        self.batteries = Batteries(lambda: bluez.state, wakeup, relay=self._relay)
+        self.radios = RadioWatch(
+            lambda: bluez.state, wakeup, lambda: frames_by_radio(bluez.state, self._relay())
+        )
         self._kernel_radios = Sampled(kernel_radios, _READ_RADIOS_EVERY)
         self._found_bonds = _found(config, bluez.state)
         self.sources = self._create_sources()
+
+    def _relay(self) -> Observed | None:
+        return self.dispatcher.relay.observed
+
+    def _handle_relay_change(self) -> None:
+        self.batteries.follow()
+        self._wakeup()
 
     def observe(self) -> World:
         """Return a `World`: the current state of bluetoothd, the kernel, the relay and Kubernetes.
@@ -171,7 +182,7 @@ class Components:
         return PlanDispatcher(
             runner=RetryingRunner(execute, self._wakeup, self._relist),
             windows=PairingWindows(clients.bluez, clients.agent, recorder, self._wakeup),
-            relay=RelayConnection(str(self._config.relay), self._wakeup),
+            relay=RelayConnection(str(self._config.relay), self._handle_relay_change),
             slices=clients.slices,
             storage=self._storage,
             events=NodeEvents(clients.api, self._config.node),
@@ -187,7 +198,7 @@ class Components:
             node=self._config.node,
             namespace=self._config.namespace,
             bluez=lambda: with_blocks(bluez.state),
-            relay=lambda: self.dispatcher.relay.observed,
+            relay=self._relay,
             windows=self.dispatcher.windows.states,
             operators=lambda: self.node_lease.leadership.operators,
             dropped_fields=lambda: frozenset(slices.publication.dropped_fields),

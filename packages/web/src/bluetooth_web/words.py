@@ -88,7 +88,10 @@ def problem_on_cable(*, is_gamepad: bool, may_use_cable: bool) -> str:
     if not is_gamepad:
         return unplug
     if may_use_cable:
-        return "Its buttons do not work over its USB cable yet. Unplug it, and plug it in again."
+        return (
+            "Its buttons do not work over its USB cable. If that lasts, this controller cannot use"
+            " the cable. Plug it into a charger instead."
+        )
     return f"{unplug} To play over the cable, ask the administrator to allow that."
 
 

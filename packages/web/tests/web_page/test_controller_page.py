@@ -72,7 +72,7 @@ async def test_a_pad_that_is_connected_by_cable_has_to_be_unplugged(closed, api)
     ("item", "end"),
     [
         (on_cable(False), "ask the administrator to allow that."),
-        (on_cable(False, useCable=True), "Unplug it, and plug it in again."),
+        (on_cable(False, useCable=True), "Plug it into a charger instead."),
         (on_cable(False, "keyboard"), "Then press a button."),
         (on_cable(False, "keyboard", useCable=True), "Then press a button."),
     ],

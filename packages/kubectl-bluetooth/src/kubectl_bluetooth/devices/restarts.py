@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from .. import read_cluster
+from .. import read_cluster, rollout
 from ..kubectl import Kubectl, KubectlError, Object
 from ..shared.diagnosis.cluster import Cluster, Workload, key_of
 from ..shared.diagnosis.predictions import can_restart, controller_of
@@ -19,7 +19,6 @@ from ..shared.diagnosis.selection import Selection
 from ..shared.diagnosis.shortage import find_unmatched_request
 from ..shared.objects import Peripheral
 from ..terminal import Terminal
-from ..workloads import rollout
 
 _TIMEOUT = 120  # seconds
 # How long to wait until the ResourceSlice shows the unpairing. Release 0.4.0 never shows it on a

@@ -6,7 +6,7 @@ import shlex
 import time
 from dataclasses import replace
 
-from .. import read_cluster
+from .. import read_cluster, rollout
 from ..devices.lookup import find
 from ..kubectl import Kubectl, KubectlError
 from ..problem import OK, UNFINISHED
@@ -16,7 +16,7 @@ from ..shared.diagnosis.programs import Program, allocated_to, program_of, progr
 from ..shared.diagnosis.selection import Selection
 from ..shared.objects import Peripheral
 from ..terminal import Terminal
-from ..workloads import rollout, selection_change
+from ..workloads import selection_change
 
 # The operator learns the kind of a device when its input nodes appear, just after the pairing.
 _KIND_KNOWN_WITHIN = 10.0  # seconds

@@ -37,6 +37,8 @@ EVIOCGABS = 0x80184540
 EVIOCSFF = 0x40304580
 # From linux/hidraw.h, for the feature report with the calibration of the motion sensors.
 CALIBRATION = b"\x05".ljust(41, b"\0")
+# The relay answers with these values, or their negatives, until the gamepad has given its own.
+IDEAL_CALIBRATION = (0,) * 3 + (8640,) * 6 + (540,) * 2 + (8192,) * 6
 HIDIOCGFEATURE = 0xC0004807 | len(CALIBRATION) << 16
 # The input reports on Bluetooth, from drivers/hid/hid-playstation.c. For each report number: the
 # offsets of the gyroscope, which the accelerometer follows, and of the first finger.
@@ -162,12 +164,19 @@ def sensors(report: bytes) -> dict[str, object]:
 
 
 def has_calibration(fd: int) -> bool:
-    """Return whether the hidraw device answers the request for the calibration, as games need."""
+    """Return whether the hidraw device has the calibration of the real gamepad, as games need."""
+    report = bytearray(CALIBRATION)
     try:
-        size: int = fcntl.ioctl(fd, HIDIOCGFEATURE, bytearray(CALIBRATION))
+        size = fcntl.ioctl(fd, HIDIOCGFEATURE, report)
     except OSError:
         return False
-    return size == len(CALIBRATION)
+    return size == len(CALIBRATION) and is_measured(bytes(report))
+
+
+def is_measured(calibration: bytes) -> bool:
+    """Return whether a calibration report is neither empty nor the relay's substitute."""
+    values = tuple(abs(value) for value in struct.unpack_from("<17h", calibration, 1))
+    return any(values) and values != IDEAL_CALIBRATION
 
 
 def hidraw_states(folder: Path) -> Iterator[dict[str, object]]:
@@ -176,8 +185,10 @@ def hidraw_states(folder: Path) -> Iterator[dict[str, object]]:
     for path in folder.glob("hidraw*"):
         try:
             fd = os.open(path, os.O_RDWR | os.O_NONBLOCK)
-            state: dict[str, object] = {"calibration": has_calibration(fd)}
+            state: dict[str, object] = {"calibration": False}
             while True:
+                # The relay may still be copying it from the gamepad.
+                state = state | {"calibration": state["calibration"] or has_calibration(fd)}
                 with suppress(BlockingIOError):
                     while report := os.read(fd, REPORT_SIZE):
                         state = state | sensors(report)

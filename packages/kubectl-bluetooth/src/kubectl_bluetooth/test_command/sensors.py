@@ -41,7 +41,7 @@ class Sensors:
 
     @property
     def arrived(self) -> dict[str, bool]:
-        """Whether each sensor has shown a movement, and whether the calibration could be read."""
+        """Whether each sensor has shown a movement, and the gamepad has given its calibration."""
         turns, tilts, touches = (self.ranges.get(sensor, ()) for sensor in _UNITS)
         return {
             "gyroscope": any(low <= -_TURNED and high >= _TURNED for low, high in turns),

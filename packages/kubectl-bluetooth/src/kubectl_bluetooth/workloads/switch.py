@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from .. import read_cluster
+from .. import read_cluster, rollout
 from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import OK, UNFINISHED, USAGE, Problem
 from ..shared.diagnosis import placement
@@ -17,7 +17,7 @@ from ..shared.diagnosis.shortage import can_get, shortage
 from ..shared.finding import Finding
 from ..shared.text import readable
 from ..terminal import Terminal
-from . import handover, rollout, scaling, steps
+from . import handover, scaling, steps
 from .handover import Handover
 from .use_arguments import workload_and_devices
 

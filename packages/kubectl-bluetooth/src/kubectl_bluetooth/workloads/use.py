@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from .. import read_cluster
+from .. import read_cluster, rollout
 from ..devices import claim_command
 from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import OK, UNFINISHED, USAGE, Problem
@@ -46,7 +46,6 @@ from . import (
     mount_removal,
     preflight,
     restart_permission,
-    rollout,
     scaling,
     selection_change,
     steps,

@@ -32,6 +32,8 @@ ANNOUNCED_GAMEPADS = ("gamepad", "joystick")
 _POINTERS = frozenset({"mouse", "pointingstick", "touchpad"})
 # linux/input-event-codes.h: the buttons of joysticks and gamepads, from BTN_TRIGGER to BTN_THUMBR.
 _GAME_BUTTONS = frozenset(range(0x120, 0x13F))
+# Of these, the buttons of joysticks, and those of gamepads from BTN_SOUTH to BTN_Z.
+_ACTION_BUTTONS = frozenset(range(0x120, 0x136))
 # The keys from KEY_ESC to KEY_DELETE, which include Enter and the arrows, and KEY_OK and
 # KEY_SELECT. Nobody can type or move through a menu without any of them.
 _MENU_KEYS = frozenset((*range(1, 112), 0x160, 0x161))
@@ -85,7 +87,17 @@ def _is_gamepad(
     keys = {code for snapshot in snapshots for code in snapshot.codes(codes.EV_KEY)}
     if _MENU_KEYS.isdisjoint(keys) or any(map(_is_named_like_a_gamepad, game_nodes)):
         return True
-    return is_joystick and not announces_keyboard
+    return is_joystick and not announces_keyboard and any(map(_can_be_played, game_nodes))
+
+
+def _can_be_played(snapshot: Snapshot) -> bool:
+    """Return whether a node has an axis, or a button for the right thumb or the trigger finger.
+
+    Sony's Blu-ray remote has neither, but has Start and the shoulder buttons of a gamepad
+    (drivers/hid/hid-sony.c, ps3remote_keymap_joypad_buttons).
+    """
+    has_action_button = not _ACTION_BUTTONS.isdisjoint(snapshot.codes(codes.EV_KEY))
+    return has_action_button or bool(snapshot.codes(codes.EV_ABS))
 
 
 def _has_game_buttons(snapshot: Snapshot) -> bool:

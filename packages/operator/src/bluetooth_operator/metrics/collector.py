@@ -127,7 +127,7 @@ def _claims(world: World) -> Samples:
 
 
 def _battery(world: World, controller: Controller) -> float | None:
-    percentage = battery(world, controller.device)
+    percentage = battery(world, controller)
     return None if percentage is None else percentage / 100
 
 

@@ -88,7 +88,7 @@ class LikenCollector(Collector):
 
     def _samples(self, world: World) -> Iterable[tuple[str, Samples]]:
         served = {(controller.address.dashes,): controller for controller in controllers(world)}
-        charges = ((key, battery(world, controller.device)) for key, controller in served.items())
+        charges = ((key, battery(world, controller)) for key, controller in served.items())
         answered = [] if self._answered is None else [(("bluez",), self._answered)]
 
         def of_served(counts: Counter[tuple[str, ...]]) -> Samples:

@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 
 from bluezclient import Address, Battery, State, kernel_battery
+from uinputrelay import Observed
 
 READ_EVERY = 60.0  # seconds; the kernel sends no event
 # The seconds to wait after a device has connected, until its kernel driver has read the charge.
@@ -17,7 +18,8 @@ class Batteries:
     """Polls the kernel for the charge of connected devices whose battery bluetoothd does not show.
 
     The result is in `charge`, and `changed` is called after each change of it. `bluez` returns the
-    current state of bluetoothd.
+    current state of bluetoothd. `relay` returns that of the relay, which knows the devices that are
+    on a USB cable of the node. Their charge is polled too.
     """
 
     def __init__(
@@ -25,7 +27,9 @@ class Batteries:
         bluez: Callable[[], State],
         changed: Callable[[], None],
         read: Callable[[Address], Battery | None] | None = None,
+        relay: Callable[[], Observed | None] = lambda: None,
     ) -> None:
+        self._relay = relay
         self._bluez = bluez
         self._changed = changed
         self._read = read or kernel_battery
@@ -36,7 +40,7 @@ class Batteries:
     def follow(self, *_: object) -> None:
         """Schedule a read of the batteries if the devices to poll have changed.
 
-        This is a callback for changes of bluetoothd's state, and ignores its arguments.
+        This is a callback for changes of bluetoothd and the relay, and ignores its arguments.
         """
         if self._unknown() != self._devices:
             self._due.set()
@@ -58,9 +62,14 @@ class Batteries:
                     await asyncio.sleep(READ_AFTER)
 
     def _unknown(self) -> list[Address]:
-        """Return the addresses of the connected devices whose battery bluetoothd does not show."""
+        """Return the addresses of the devices whose charge only the kernel can know now."""
         devices = self._bluez().devices.values()
-        return [device.address for device in devices if device.connected and not device.battery]
+        connected = {
+            device.address for device in devices if device.connected and not device.battery
+        }
+        relay = self._relay() or Observed()
+        plugged_in = {Address(state.address) for state in relay.peripherals if state.on_usb}
+        return sorted(connected | plugged_in)
 
     def _read_all(self, addresses: list[Address]) -> dict[Address, Battery]:
         charges = ((address, self._read(address)) for address in addresses)

@@ -195,7 +195,7 @@ def _base_status(world: World, peripheral: Peripheral, controller: Controller) -
         node=world.node,
         connected=is_reachable(world, controller),
         bonded=bool(controller.bonded),
-        battery=battery(world, device),
+        battery=battery(world, controller),
         last_battery=last_battery(world, controller),
         inputs=classes_of(world, controller),
         input_kind=input_kind_of(world, controller.address),

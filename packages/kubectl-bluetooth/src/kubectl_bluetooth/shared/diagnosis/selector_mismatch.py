@@ -165,7 +165,11 @@ def _advice(selectors: Sequence[str], free: Sequence[Controller]) -> tuple[str, 
     if wanted_kinds(selectors) == ["gamepad"] and any(map(_could_be_a_gamepad, free)):
         hint = "If one of them is a gamepad, set spec.inputKind of its Peripheral to gamepad."
         return f"{hint} Otherwise pair one:", _PAIR
-    if wanted_kinds(selectors):
+    kinds = wanted_kinds(selectors)
+    if "remote" in kinds and any(other.attributes.get("inputKind") == "gamepad" for other in free):
+        hint = "If one of them is a remote, set spec.inputKind of its Peripheral to remote."
+        return f"{hint} Otherwise pair one:", _PAIR
+    if kinds:
         return "Pair one:", _PAIR
     return "Compare the selector with their attributes:", "kubectl get resourceslices -o yaml"
 

@@ -25,8 +25,9 @@ def usb_cable_message(world: World, controller: Controller) -> str:
     plugged_in = f"The device is on a USB cable of node {world.node}"
     if may_use_cable(world, controller):
         return (
-            f"{plugged_in}, but it has other buttons or axes there than over Bluetooth. If this"
-            " lasts, unplug the cable and plug it in again."
+            f"{plugged_in}, but delivers no input there. If this lasts for more than a few seconds,"
+            " the device cannot use the cable, because it has keys or describes itself differently"
+            " on USB. Unplug it, or plug it into a charger instead."
         )
     message = (
         f"{plugged_in}, and pods get no input over USB. Unplug it, or plug it into a charger"

@@ -92,8 +92,6 @@ def _positions(data: bytes, *, is_raw: bool) -> list[int]:
 
 def relay() -> None:
     """Serve both gamepads, and print the paths of the player's hidraw device and mirror."""
-    if os.environ.get("SWITCH"):
-        sys.setswitchinterval(float(os.environ["SWITCH"]))
     engine = Engine(phys_prefix="bench")
     player, other = (
         DesiredPeripheral(address, exclusive=True, hidraw=True) for address in (PLAYER, FRIEND)

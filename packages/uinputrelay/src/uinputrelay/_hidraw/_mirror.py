@@ -10,6 +10,7 @@ import logging
 import os
 import select
 import struct
+import sys
 import threading
 import time
 from collections import Counter
@@ -38,6 +39,9 @@ _REPEAT_INTERVAL_WHILE_STARTING = 0.004
 # The driver sets its own lights after it has registered the input nodes, at a time that sysfs does
 # not show. So the effects are set at these seconds after a connection.
 RESTORE_AT = (0.0, 0.5, 1.0, 2.0, 4.0, 8.0)
+# This thread needs Python's global lock three times for each report, and a DualSense sends up to
+# 1,000 reports a second. By default, a busy thread keeps that lock for 5 ms.
+_SWITCH_INTERVAL = 0.0005  # s
 _RETRY = 1.0  # s after a failure
 _NEVER = float("inf")
 _INPUT_HEADER = struct.pack("<IH", 12, _filter.SIZE)  # UHID_INPUT2 of include/uapi/linux/uhid.h
@@ -60,6 +64,7 @@ class HidrawMirror:
         on_features: Callable[[Mapping[int, bytes]], None],
         on_gamepad: Callable[[int | None], None],
     ) -> None:
+        sys.setswitchinterval(min(sys.getswitchinterval(), _SWITCH_INTERVAL))
         self._fd = fd
         self._model = model
         self._address = address

@@ -65,11 +65,12 @@ def _apt_value(name: str) -> str:
     return result.stdout.strip().removeprefix("VALUE=").strip("'")
 
 
-def pip_environment(environ: Mapping[str, str] = os.environ) -> dict[str, str]:
+def pip_environment(environ: Mapping[str, str] | None = None) -> dict[str, str]:
     """Return the host's pip and proxy variables for a pip that runs in a chroot.
 
     Variables with paths are left out, because the paths do not exist in the chroot.
     """
+    environ = os.environ if environ is None else environ
     variables = {
         name: value
         for name, value in environ.items()

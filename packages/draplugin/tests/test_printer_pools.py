@@ -16,7 +16,7 @@ async def test_a_printer_of_an_outdated_pool_is_refused(tmp_path):
     file.write_text(json.dumps({"lobby": {"address": "printer.example.com:9100"}}))
 
     def prepare(pool):
-        allocation = Allocation("letters", example["DRIVER"], pool, "lobby")
+        allocation = Allocation("letters", example["DRIVER"], pool, "lobby", admin_access=True)
         return example["Addresses"](file).prepare(Claim("games", "c", "uid", (allocation,)))
 
     assert [prepared.device for prepared in await prepare("lobby")] == ["lobby"]

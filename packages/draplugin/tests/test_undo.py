@@ -9,7 +9,7 @@ from contextlib import asynccontextmanager
 
 import pytest
 from draplugin import Allocation, Claim, NodeEnvironment, Prepared, Refused, UndoLog
-from draplugin.driver import orphans
+from draplugin.driver import claims, orphans
 from draplugin.testing import PrepareFailed, UnprepareFailed
 
 from harness.waiting import until
@@ -224,3 +224,29 @@ async def test_an_unreadable_file_blocks_claims_until_its_pod_ends_and_is_kept(
         await kubelet.prepare(DRIVER, ref(2))
     assert "cannot undo the changes of claim default/claim-1" in caplog.text
     assert file.with_name(f"{file.name}.unreadable").read_text() == damaged
+
+
+def on_nodes(field, key, *values):
+    requirement = {"key": key, "operator": "In", "values": list(values)}
+    return {"nodeSelector": {"nodeSelectorTerms": [{field: [requirement]}]}}
+
+
+@pytest.mark.parametrize(
+    ("nodes", "warnings"),
+    [
+        (on_nodes("matchFields", "metadata.name", NODE), 0),
+        (on_nodes("matchExpressions", "kubernetes.io/hostname", NODE), 0),
+        (on_nodes("matchExpressions", "floor", "2"), 1),
+        ({}, 1),
+    ],
+    ids=["one node", "one host name", "the nodes with a label", "all nodes"],
+)
+async def test_a_device_that_other_nodes_can_reach_causes_one_warning(
+    undo, caplog, nodes, warnings
+):
+    obj = claim_object()
+    allocation = obj["status"]["allocation"]
+    obj["status"]["allocation"] = {"devices": allocation["devices"], **nodes}
+    for key in ("colour", "brightness"):
+        await undo.record(claims.from_object(obj, DRIVER), key, 1)
+    assert caplog.text.count("UndoLog is not safe") == warnings

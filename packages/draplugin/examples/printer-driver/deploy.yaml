@@ -30,6 +30,7 @@ kind: ClusterRole
 metadata: {name: printer-publisher}
 rules:
   - {apiGroups: [resource.k8s.io], resources: [deviceclasses], resourceNames: [printer], verbs: [get]}
+  - {apiGroups: [resource.k8s.io], resources: [resourceclaims], verbs: [list]}
   - apiGroups: [resource.k8s.io]
     resources: [resourceslices]
     verbs: [get, list, watch, create, update, delete]

@@ -2,9 +2,12 @@
 
 The argument selects one of three programs:
 
-    publisher       runs once in the cluster, and publishes each printer as a pool
+    publisher       runs once in the cluster, publishes each printer as a pool, and sets its header
     plugin          runs on each node, and prepares the claims of that node's pods
     printer HOST    stands for a real printer on port 9100, or on PORT, and logs each job
+
+A claim changes its printer: the header on each page names the claim. Only the publisher makes and
+undoes that change, because no node knows whether a pod on another node still needs it.
 """
 
 import asyncio
@@ -13,12 +16,13 @@ import logging
 import os
 import sys
 from collections.abc import AsyncIterator, Mapping, Sequence
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, closing, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
 from draplugin import (
     Api,
+    ApiError,
     Claim,
     ClaimRef,
     Device,
@@ -30,10 +34,13 @@ from draplugin import (
     wait_for_termination,
 )
 from draplugin.driver.slices import DevicePool, PoolPublisher
-from draplugin.kube import DEVICECLASSES
+from draplugin.kube import DEVICECLASSES, RESOURCECLAIMS
 
 DRIVER = "printers.example.com"
 FLOOR_LABEL = f"{DRIVER}/floor"
+# The seconds between two checks of the headers, and the longest wait for a printer.
+INTERVAL = 1.0
+TIMEOUT = 8.0
 _log = logging.getLogger("printers")
 
 
@@ -43,6 +50,15 @@ class Printer:
 
     address: str
     floor: str = ""
+
+    async def send(self, line: str) -> str:
+        """Send one line to the printer, and return its answer. Raises OSError."""
+        host, _, port = self.address.rpartition(":")
+        async with asyncio.timeout(TIMEOUT):
+            reader, writer = await asyncio.open_connection(host, int(port))
+            with closing(writer):
+                writer.write(f"{line}\n".encode())
+                return (await reader.readline()).decode().strip()
 
 
 def read_printers(file: Path) -> dict[str, Printer]:
@@ -58,13 +74,54 @@ def pool_of(name: str, printer: Printer) -> DevicePool:
     return DevicePool(devices, all_nodes=True)
 
 
+async def holders(api: Api) -> dict[str, str]:
+    """Return the UID of the claim that has each printer now. Raises ApiError."""
+    found = {}
+    # A list is always current. An outdated watch could reset a printer that has a new claim.
+    for claim in await api.list(RESOURCECLAIMS):
+        allocation = claim.get("status", {}).get("allocation") or {}
+        for result in allocation.get("devices", {}).get("results", ()):
+            if result["driver"] == DRIVER and not result.get("adminAccess"):
+                found[result["device"]] = claim["metadata"]["uid"]
+    return found
+
+
+async def keep_header(api: Api, name: str, printer: Printer) -> None:
+    """Keep the header of a printer at the UID of its claim, and empty while it has no claim."""
+    while True:
+        try:
+            header = await printer.send("@get")
+            # The claims are read last, so that the change follows at once.
+            wanted = (await holders(api)).get(name, "")
+            if header != wanted:
+                await printer.send(f"@set {wanted}")
+        except (ApiError, OSError) as error:
+            _log.warning("cannot check the header of %s: %s", name, error)
+        await asyncio.sleep(INTERVAL)
+
+
 @asynccontextmanager
 async def publisher(api: Api, printers: Mapping[str, Printer]) -> AsyncIterator[None]:
-    """Publish the printers until the context ends."""
+    """Publish the printers, and keep their headers right, until the context ends."""
     device_class = (DEVICECLASSES, "printer")
     async with PoolPublisher(api, DRIVER, owner="printers", deleted_with=device_class) as pools:
         pools.set_pools({name: pool_of(name, printer) for name, printer in printers.items()})
-        yield
+        tasks = [asyncio.create_task(keep_header(api, *item)) for item in printers.items()]
+        try:
+            yield
+        finally:
+            for task in tasks:
+                task.cancel()
+
+
+async def wait_for_header(printer: Printer, claim: Claim) -> None:
+    """Wait until the publisher has set the printer up for this claim. Raises Refused."""
+    with suppress(OSError):  # this includes TimeoutError
+        async with asyncio.timeout(TIMEOUT):
+            while await printer.send("@get") != claim.uid:  # noqa: ASYNC110 - it has no events
+                await asyncio.sleep(0.1)
+            return
+    raise Refused(f"check that the printer at {printer.address} and printer-publisher are running")
 
 
 @dataclass
@@ -84,13 +141,15 @@ class Addresses:
             # The plugin does not notice if an outdated pool offers the printer a second time.
             if allocation.pool != allocation.device:
                 raise Refused(f"the pool {allocation.pool} is outdated; create the claim again")
+            if not allocation.admin_access:
+                await wait_for_header(printers[allocation.device], claim)
             request = allocation.request.partition("/")[0].upper().replace("-", "_")
             env = {f"PRINTER_{request}": printers[allocation.device].address}
             prepared.append(Prepared(allocation.device, allocation.pool, env=env))
         return prepared
 
     async def unprepare(self, ref: ClaimRef) -> None:
-        """Do nothing: the plugin deletes the CDI file."""
+        """Do nothing: the plugin deletes the CDI file, and the publisher resets the printer."""
 
 
 def plugin(environment: NodeEnvironment, file: Path) -> Plugin:
@@ -99,12 +158,23 @@ def plugin(environment: NodeEnvironment, file: Path) -> Plugin:
     return Plugin(environment, DRIVER, Addresses(file), store)
 
 
-async def print_job(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-    """Log one line as a print job, and confirm it."""
-    line = await reader.readline()
-    _log.info("printing %r", line)
-    writer.write(b"printed: " + line)
-    writer.close()
+class StandIn:
+    """Stands for a real printer. `@set TEXT` sets its header, and `@get` asks for it."""
+
+    header = ""
+
+    async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        """Answer one line. Any line that is not a command is a print job, which is logged."""
+        line = (await reader.readline()).decode(errors="replace").strip()
+        if line.startswith("@set"):
+            self.header = line.removeprefix("@set").strip()
+            _log.info("the header is now %r", self.header)
+        if line.startswith("@"):
+            writer.write(f"{self.header}\n".encode())
+        else:
+            _log.info("printing %r with the header %r", line, self.header)
+            writer.write(f"printed: {line}\n".encode())
+        writer.close()
 
 
 async def main(arguments: Sequence[str]) -> None:
@@ -119,7 +189,7 @@ async def main(arguments: Sequence[str]) -> None:
                 await wait_for_termination()
         case ["printer", host]:
             port = int(os.environ.get("PORT", "9100"))
-            async with await asyncio.start_server(print_job, host, port) as server:
+            async with await asyncio.start_server(StandIn().serve, host, port) as server:
                 _log.info("listening on port %d", server.sockets[0].getsockname()[1])
                 await wait_for_termination()
         case _:

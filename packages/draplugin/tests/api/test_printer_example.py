@@ -7,6 +7,7 @@ import asyncio
 import contextlib
 import json
 import os
+import re
 import sys
 from pathlib import Path
 
@@ -27,6 +28,20 @@ DRIVER = "printers.example.com"
 FLOORS = {"downstairs": "1", "upstairs": "2"}
 # The kinds that start no pods.
 APPLIED = {"Namespace", "ServiceAccount", "ClusterRole", "ClusterRoleBinding", "DeviceClass"}
+FACTORY = """
+from contextlib import asynccontextmanager
+from pathlib import Path
+
+from printer_driver import plugin, publisher, read_printers
+
+FILE = Path("printers.json").absolute()
+
+
+@asynccontextmanager
+async def make(environment):
+    async with publisher(environment.api, read_printers(FILE)), plugin(environment, FILE):
+        yield
+"""
 
 
 @pytest.fixture
@@ -80,8 +95,11 @@ async def start(tmp_path):
         await process.wait()
 
 
-async def schedule(client, namespace, name, printer, node=None):
-    """Create a pod with a claim for the printer, which can run only on `node` if that is given."""
+async def schedule(client, namespace, name, printer, node=None, claim_name=None):
+    """Create a pod with a claim for the printer, which can run only on `node` if that is given.
+
+    With `claim_name`, the pod shares that existing claim.
+    """
     metadata = {"name": name, "namespace": namespace}
     selector = {"cel": {"expression": f'device.attributes["{DRIVER}"].name == "{printer}"'}}
     request = {
@@ -89,10 +107,11 @@ async def schedule(client, namespace, name, printer, node=None):
         "exactly": {"deviceClassName": "printer", "selectors": [selector]},
     }
     claim = {"metadata": metadata, "spec": {"devices": {"requests": [request]}}}
-    await client.create(RESOURCECLAIMS, claim)
+    if claim_name is None:
+        await client.create(RESOURCECLAIMS, claim)
     spec = {
         "containers": [{"name": "main", "image": "none", "resources": {"claims": [{"name": "c"}]}}],
-        "resourceClaims": [{"name": "c", "resourceClaimName": name}],
+        "resourceClaims": [{"name": "c", "resourceClaimName": claim_name or name}],
         "tolerations": [{"operator": "Exists"}],
         "nodeSelector": {"name": node} if node else {},
     }
@@ -169,3 +188,98 @@ async def test_pods_on_two_nodes_reach_the_printers_of_their_claims(
     assert "orbidden" not in "".join(log.read_text() for log in driver_logs)
     await client.delete(DEVICECLASSES, "printer")
     await until(lambda: slices_of(client, DRIVER), accept=lambda slices: not slices, seconds=60)
+
+
+async def header_of(printers):
+    host, _, port = printers["lobby"]["address"].rpartition(":")
+    reader, writer = await asyncio.open_connection(host, int(port))
+    with contextlib.closing(writer):
+        writer.write(b"@get\n")
+        return (await reader.readline()).decode().strip()
+
+
+async def start_lobby(start, tmp_path):
+    log = await start("printer", "127.0.0.1", PORT=0)
+    text = await until(log.read_text, accept=lambda it: "listening" in it)
+    printers = {"lobby": {"address": f"127.0.0.1:{text.split()[-1]}"}}
+    (tmp_path / "printers.json").write_text(json.dumps(printers))
+    return printers, log
+
+
+@pytest.mark.timeout(300)
+async def test_no_node_resets_a_printer_that_a_pod_on_another_node_uses(
+    client, namespace, accounts, nodes, start, kubelet_root, tmp_path
+):
+    printers, log = await start_lobby(start, tmp_path)
+    await start("publisher", KUBECONFIG=accounts["publisher"])
+
+    async def run_pod(name, node, claim_name=None):
+        await schedule(client, namespace, name, "lobby", node, claim_name)
+        assert await node_of(client, namespace, name) == node
+        stored = await client.get(RESOURCECLAIMS, claim_name or name, namespace)
+        claim = ClaimRef(namespace, claim_name or name, stored["metadata"]["uid"])
+        await kubelets[node].prepare(DRIVER, claim)
+        return claim
+
+    def end_pod(name):
+        return client.patch(
+            PODS, name, {"status": {"phase": "Succeeded"}}, namespace, subresource="status"
+        )
+
+    async def consumers(claim):
+        stored = await client.get(RESOURCECLAIMS, claim.name, namespace)
+        return len(stored["status"].get("reservedFor", ()))
+
+    async with contextlib.AsyncExitStack() as stack:
+        kubelets = {}
+        for node in nodes:
+            root = kubelet_root / node[0]
+            kubelets[node] = await stack.enter_async_context(FakeKubelet(root))
+            variables = {"NODE_NAME": node, "KUBELET_ROOT": root, "CDI_DIR": tmp_path / node}
+            await start("plugin", KUBECONFIG=accounts["plugin"], **variables)
+        for kubelet in kubelets.values():
+            await kubelet.registered(DRIVER, 60)
+        await until(lambda: pool_uids(client, DRIVER))
+
+        # The pod of a node that is off is replaced. The node unprepares its claim much later.
+        lost = await run_pod("lost", "downstairs")
+        await end_pod("lost")
+        await until(lambda: header_of(printers), accept=lambda header: not header)
+        replacement = await run_pod("replacement", "upstairs")
+        await kubelets["downstairs"].unprepare(DRIVER, lost)
+        assert await header_of(printers) == replacement.uid
+        await kubelets["upstairs"].unprepare(DRIVER, replacement)
+        await end_pod("replacement")
+        await until(lambda: header_of(printers), accept=lambda header: not header)
+
+        # Pods on two nodes share a claim, and end one after the other.
+        shared = await run_pod("first", "downstairs")
+        await run_pod("second", "upstairs", "first")
+        await kubelets["downstairs"].unprepare(DRIVER, shared)
+        await end_pod("first")
+        await until(lambda: consumers(shared), accept=lambda count: count == 1)
+        assert await header_of(printers) == shared.uid
+        await kubelets["upstairs"].unprepare(DRIVER, shared)
+        await end_pod("second")
+        await until(lambda: header_of(printers), accept=lambda header: not header)
+    headers = re.findall("the header is now '(.*)'", log.read_text())
+    assert headers == [lost.uid, "", replacement.uid, "", shared.uid, ""]
+
+
+@pytest.mark.timeout(300)
+async def test_the_conformance_suite_runs_the_driver_as_it_is_deployed(
+    client, api, accounts, start, tmp_path
+):
+    await start_lobby(start, tmp_path)
+    (tmp_path / "deployed.py").write_text(FACTORY)
+    suite = ("--pyargs", "draplugin.conformance", "--driver=deployed:make")
+    process = await asyncio.create_subprocess_exec(
+        *(sys.executable, "-m", "pytest", "-q", "-rs", *suite, f"--driver-kubeconfig={api}"),
+        cwd=tmp_path,
+        env=os.environ | {"PYTHONPATH": f"{tmp_path}:{EXAMPLE}"},
+        stdout=asyncio.subprocess.PIPE,
+    )
+    output = (await process.communicate())[0].decode()
+    assert process.returncode == 0, output
+    assert "leaves a device alone while another node uses it" in output
+    assert not await slices_of(client, DRIVER)

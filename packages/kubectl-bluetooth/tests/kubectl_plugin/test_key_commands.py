@@ -19,7 +19,8 @@ from kubectl_bluetooth.keys.stored import (
     REQUEST,
     new_secret,
 )
-from kubectl_bluetooth.kubectl import Kubectl
+from kubectl_bluetooth.keys.target import _remedy
+from kubectl_bluetooth.kubectl import Kubectl, KubectlError
 from kubectl_bluetooth.migrate import command
 from kubectl_bluetooth.migrate.plan import Found
 from kubectl_bluetooth.problem import OK, UNFINISHED, Problem
@@ -366,3 +367,15 @@ def test_migrate_changes_nothing_without_consent(
         == status
     )
     assert (cluster.writes, list(tmp_path.iterdir())) == ([], [])
+
+
+@pytest.mark.parametrize(
+    ("output", "is_in_the_file"),
+    [
+        ('The Peripheral "a" is invalid: spec.alias: Too long', True),
+        ('Error from server (BadRequest): unknown field "spec.name"', True),
+        ("The connection to the server was refused", False),
+    ],
+)
+def test_a_restore_is_worth_repeating_only_if_the_file_is_right(output, is_in_the_file):
+    assert ("Correct it in your file" in _remedy(KubectlError(output))) is is_in_the_file

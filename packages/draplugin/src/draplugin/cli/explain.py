@@ -17,7 +17,7 @@ from draplugin.api.meta import ObjectMeta
 from draplugin.cel import NEWEST
 from draplugin.explain._extended import claim_for
 from draplugin.explain.advice import NO_CHANGE
-from draplugin.explain.cluster import ClusterState, Pod, read_cluster
+from draplugin.explain.cluster import ClusterState, Pod, claim_key, read_cluster
 from draplugin.explain.lint import Context
 from draplugin.explain.matching import Status, limited_cost
 from draplugin.explain.pod import explain_pod
@@ -51,7 +51,13 @@ _COLOURS = {
     **dict.fromkeys((Status.NO_MATCH, Status.OTHER_NODE), "dim"),
     Status.ERROR: "bad",
 }
-_VERDICTS = {"allocated": "good", "possible": "good", "waiting": "warning", "error": "bad"}
+_VERDICTS = {
+    "allocated": "good",
+    "possible": "good",
+    "waiting": "warning",
+    "unknown": "warning",
+    "error": "bad",
+}
 
 
 def add_options(parser: argparse.ArgumentParser) -> None:
@@ -123,7 +129,9 @@ def _examine(
     try:
         others, gaps = _from_cluster(options, read_cluster(objects))
         objects = [_in_namespace(obj, options.namespace) for obj in objects]
-        cluster, queries = _queries(options, objects, others)
+        files = read_cluster(objects)
+        cluster, queries = _queries(options, files, objects, others)
+        gaps += _skipped(files, queries)
     finally:
         context = Context.of([*others, *objects], server)
         for document, problem in pairs:
@@ -225,9 +233,11 @@ def _explain(cluster: ClusterState, query: _Query) -> list[Explanation]:
 
 
 def _queries(
-    options: argparse.Namespace, objects: list[dict[str, Any]], others: list[dict[str, Any]]
+    options: argparse.Namespace,
+    files: ClusterState,
+    objects: list[dict[str, Any]],
+    others: list[dict[str, Any]],
 ) -> tuple[ClusterState, list[_Query]]:
-    files = read_cluster(objects)
     # The files come first, so that they win over an older version in the cluster.
     cluster = read_cluster([*objects, *others]) if others else files
     cluster = replace(cluster, classes={**cluster.classes, **files.classes})
@@ -268,6 +278,25 @@ def _queries_in_files(files: ClusterState, cluster: ClusterState) -> list[_Query
         _claim_from(template.metadata, template.spec.spec) for template in files.templates
     ]
     return [_Query([claim]) for claim in claims] or of_pods
+
+
+def _skipped(files: ClusterState, queries: Sequence[_Query]) -> list[str]:
+    """Return a note about the pending claims and the templates that are not explained, if any."""
+    explained = {claim_key(claim) for query in queries for claim in query.claims}
+    pods = [query.pod for query in queries if query.pod]
+    used = {f"{pod.namespace}/{entry.template}" for pod in pods for entry in pod.claims}
+    if not pods and not files.claims:
+        used = explained
+    names = [
+        f"claim {claim_key(claim)}"
+        for claim in files.claims
+        if claim.status.allocation is None and claim_key(claim) not in explained
+    ]
+    names += [f"template {key}" for key in map(claim_key, files.templates) if key not in used]
+    if not names:
+        return []
+    advice = "to explain them, leave out the other claims and workloads"
+    return [f"explain has skipped {', '.join(names)}; {advice}"]
 
 
 def _claim_from(metadata: ObjectMeta, spec: ResourceClaimSpec) -> ResourceClaim:

@@ -10,11 +10,13 @@ import json
 import secrets
 import shutil
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, TypeVar
 
 from draplugin._deprecated import with_old_names
+from draplugin.api.codec import decode
+from draplugin.api.nodes import NodeSelector
 from draplugin.driver.environment import NodeEnvironment
 from draplugin.driver.model import ClaimRef
 from draplugin.kube import EVENTS, NODES, RESOURCECLAIMS, RESOURCESLICES, Api, Object
@@ -45,6 +47,7 @@ POLL = 0.05
 # removes the reservations of pods that do not exist.
 CONSUMER = {"apiGroup": "draplugin.invalid", "resource": "consumers", "name": "c", "uid": "c"}
 _LABEL = "draplugin.invalid/conformance"
+_WITHOUT_NODE = "spec.nodeName="
 _numbers = itertools.count(1)
 
 
@@ -102,6 +105,8 @@ class Harness:
     plugin: RegisteredPlugin | None = None
     hardware: Callable[[NodeEnvironment], object] | None = None
     parameters: Mapping[str, Any] | None = None
+    # The UIDs of the slices for several nodes that the cluster had before the test.
+    _earlier_slices: frozenset[str] = field(default=frozenset(), init=False, repr=False)
 
     @contextlib.asynccontextmanager
     async def running(self) -> AsyncIterator[str]:
@@ -113,8 +118,25 @@ class Harness:
             yield driver
 
     async def slices(self) -> list[Object]:
-        """Return the node's slices."""
-        return await self.admin.list(RESOURCESLICES, field_selector=f"spec.nodeName={self.node}")
+        """Return the slices of the node, and the driver's other slices that the node can reach."""
+        slices = await self.admin.list(RESOURCESLICES, field_selector=f"spec.nodeName={self.node}")
+        if shared := await self._shared_slices():
+            labels = (await self.admin.get(NODES, self.node))["metadata"].get("labels") or {}
+            slices += [item for item in shared if _can_reach(self.node, labels, item["spec"])]
+        return slices
+
+    async def _shared_slices(self) -> list[Object]:
+        """Return the slices for several nodes that the driver has created during this test."""
+        return [
+            item
+            for item in await self.admin.list(RESOURCESLICES, field_selector=_WITHOUT_NODE)
+            if uid_of(item) not in self._earlier_slices
+            if (self.kubelet.plugins_dir / item["spec"]["driver"]).is_dir()
+        ]
+
+    async def _delete_shared_slices(self) -> None:
+        for item in await self._shared_slices():
+            await self.admin.delete(RESOURCESLICES, item["metadata"]["name"])
 
     async def published(self) -> list[Object]:
         """Wait until the node has a pool and all its pools are complete; return their slices.
@@ -132,7 +154,7 @@ class Harness:
             )
 
         return await eventually(
-            complete, "the driver published no complete pool for only this node"
+            complete, "the driver published no complete pool that this node can reach"
         )
 
     async def devices(self) -> list[tuple[str, str]]:
@@ -270,7 +292,19 @@ async def start_harness(
         timings = Timings(call=10.0, retry_initial=0.1, retry_maximum=1.0, health_reconnect=0.2)
         kubelet = await stack.enter_async_context(FakeKubelet(root, timings=timings, wipe=wipe))
         environment = NodeEnvironment(api, node, kubelet.root, root / "cdi")
-        yield Harness(admin, node, namespace, kubelet, credentials, environment, make)
+        harness = Harness(admin, node, namespace, kubelet, credentials, environment, make)
+        earlier = await admin.list(RESOURCESLICES, field_selector=_WITHOUT_NODE)
+        harness._earlier_slices = frozenset(map(uid_of, earlier))
+        stack.push_async_callback(harness._delete_shared_slices)
+        yield harness
+
+
+def _can_reach(node: str, labels: Mapping[str, str], spec: Object) -> bool:
+    """Return whether a node can use the devices of a slice that names no node."""
+    if not spec.get("nodeSelector"):
+        return bool(spec.get("allNodes"))
+    selector, _ = decode(NodeSelector, spec["nodeSelector"])
+    return selector.matches(node, labels)
 
 
 async def _claims_of(admin: Api, namespace: str, node: str) -> list[Object]:

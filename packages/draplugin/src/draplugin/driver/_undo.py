@@ -19,6 +19,8 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
+from draplugin.api.nodes import NodeSelectorTerm
+
 from . import _files, cdi
 from .environment import NodeEnvironment
 from .model import Claim, ClaimRef, Prepared, PreparedClaim, Refused
@@ -28,6 +30,11 @@ _log = logging.getLogger(__name__)
 _SUFFIX = ".undo.json"
 # The number is increased only if an earlier release would misread the file.
 _FORMAT = 2
+_SEVERAL_NODES = (
+    "UndoLog is not safe for claim %s, because other nodes can reach its devices: this node may"
+    " undo the change while a pod on another node needs it. Let the driver's publisher change the"
+    " devices, as the example printer-driver does"
+)
 # Entries are added by reading and writing the whole file, and a driver can add several at once.
 _writing = threading.Lock()
 
@@ -51,6 +58,9 @@ class UndoLog:
 
     The driver's `Plugin` deletes a claim's entries after `unprepare`. If the first `prepare` of a
     claim fails after it has recorded an entry, the plugin calls `unprepare` at once.
+
+    Use it only for devices that no other node can reach. This node cannot know whether a pod on
+    another node is using a device on the network, so it would undo the change under that pod.
     """
 
     def __init__(self, environment: NodeEnvironment, driver: str) -> None:
@@ -93,6 +103,8 @@ class UndoLog:
             except _UnreadableError as error:
                 raise _refusal(error) from error
             entries = record.entries if record else {}
+            if not entries and _is_for_several_nodes(claim):
+                _log.warning(_SEVERAL_NODES, claim.ref)
             if key not in entries:
                 self._directory.mkdir(mode=0o750, parents=True, exist_ok=True)
                 _files.write_atomically(path, _encode(claim, {**entries, key: value}))
@@ -101,6 +113,24 @@ class UndoLog:
         if not cdi.is_claim_uid(uid):
             raise ValueError(f"claim UID {uid!r} is not usable as a file name")
         return self._directory / f"{uid}{_SUFFIX}"
+
+
+def _is_for_several_nodes(claim: Claim) -> bool:
+    """Return whether the allocation of a claim lets other nodes use its devices too."""
+    allocation = claim.resource_claim.status.allocation if claim.resource_claim else None
+    if allocation is None:
+        return False
+    if allocation.node_selector is None:
+        return True
+    return not all(map(_names_one_node, allocation.node_selector.node_selector_terms))
+
+
+def _names_one_node(term: NodeSelectorTerm) -> bool:
+    return any(
+        requirement.key in ("metadata.name", "kubernetes.io/hostname")
+        and (requirement.operator, len(requirement.values)) == ("In", 1)
+        for requirement in (*term.match_fields, *term.match_expressions)
+    )
 
 
 def claims_in_use(store: cdi.Store, log: UndoLog | None, *, strict: bool) -> list[PreparedClaim]:

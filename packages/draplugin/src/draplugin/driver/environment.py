@@ -49,7 +49,7 @@ class NodeEnvironment:
     @classmethod
     @asynccontextmanager
     async def from_environment(
-        cls, environment: Mapping[str, str] = os.environ
+        cls, environment: Mapping[str, str] | None = None
     ) -> AsyncIterator[NodeEnvironment]:
         """Connect to the API server and read the node's settings from environment variables.
 
@@ -57,7 +57,8 @@ class NodeEnvironment:
         KUBELET_ROOT and CDI_DIR replace the defaults. Raises KeyError if NODE_NAME is not set.
         """
         # An empty variable counts as not set.
-        environment = {name: value for name, value in environment.items() if value}
+        given = os.environ if environment is None else environment
+        environment = {name: value for name, value in given.items() if value}
         if not environment.get("NODE_NAME"):
             raise KeyError("NODE_NAME is not set; in a pod, use a fieldRef to spec.nodeName")
         # These two variables are deprecated.

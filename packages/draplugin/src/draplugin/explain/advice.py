@@ -20,6 +20,7 @@ from draplugin.api.claim import (
 from draplugin.api.slice import Device
 from draplugin.cel import CompileError, compile_stored
 
+from ._reach import collisions
 from ._selector_findings import mistake_in
 from .allocator import _GAVE_UP, MAX_DEVICES, Outcome, _StepLimitError, _would_fit
 from .cluster import ClusterState, Node
@@ -138,6 +139,25 @@ def _no_devices(cluster: ClusterState, _: ResourceClaim, rows: Sequence[Row]) ->
     if cluster.slices:
         return "check the node selection of the ResourceSlices: no known node can access a device"
     return "start a DRA driver: there is no ResourceSlice"
+
+
+def _same_pool_name(cluster: ClusterState, claim: ResourceClaim, _: Sequence[Row]) -> str:
+    collision = next(collisions(cluster, claim), "")
+    return collision and f"give the pool of each node its own name in the driver: {collision}"
+
+
+def _unreachable(_: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) -> str:
+    """Return advice if a request has too few devices, and no node can reach one that matches."""
+    for option in claim.spec.devices.options:
+        own = [row for row in rows if row.request == option.name]
+        free = Counter(row.node for row in own if row.status in _FREE)
+        unreachable = next((row for row in own if not row.node), None)
+        if unreachable and max(free.values(), default=0) < (option.spec.count or 1):
+            return (
+                f"label or add a node: no node can reach {unreachable.device}, which"
+                f" {unreachable.reason}"
+            )
+    return ""
 
 
 def _too_many(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) -> str:
@@ -295,6 +315,6 @@ def _first(rows: Sequence[Row], status: Status) -> Row | None:
 
 # The checks that give advice, in the order in which their problems have to be solved.
 _CHECKS: tuple[Callable[[ClusterState, ResourceClaim, Sequence[Row]], str], ...] = (
-    *(_missing_class, _broken_selector, _failing_selector, _no_devices, _too_many, _constraints),
-    *(_tainted, _unknown_capacity, _unavailable, _no_match),
+    *(_missing_class, _broken_selector, _failing_selector, _same_pool_name, _no_devices),
+    *(_unreachable, _too_many, _constraints, _tainted, _unknown_capacity, _unavailable, _no_match),
 )

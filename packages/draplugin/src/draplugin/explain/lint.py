@@ -27,6 +27,7 @@ from draplugin.validation._workloads import value_errors
 
 from . import _outdated, guards, workloads
 from ._domains import domain_hint
+from ._reach import colliding_nodes, collision_text
 from .cluster import ClusterState, read_cluster
 from .corrections import correct
 from .matching import evaluate, selector_input
@@ -267,6 +268,8 @@ def _workload_warnings(obj: Mapping[str, Any], context: Context) -> Iterator[Cau
 def _warnings(value: Any, context: Context) -> Iterator[Cause]:
     devices, known = context._about_devices()
     yield from _misspellings(value, known)
+    if isinstance(value, ResourceSlice):
+        yield from _check_pool_name(value, context)
     if isinstance(value, DeviceClass):
         yield from _check_selectors("spec.selectors", value.spec.selectors, devices)
         if value.spec.extended_resource_name:
@@ -283,6 +286,14 @@ def _warnings(value: Any, context: Context) -> Iterator[Cause]:
         if getattr(spec, "admin_access", None) and namespace not in context.admin_namespaces:
             text = f'namespace {namespace} needs the label {_ADMIN_LABEL}: "true"'
             yield Cause(f"{path}.adminAccess", "AdminAccess", text)
+
+
+def _check_pool_name(value: ResourceSlice, context: Context) -> Iterator[Cause]:
+    spec = value.spec
+    pools = context.cluster.pools_by_node().get(spec.node_name or None, {})
+    if nodes := colliding_nodes(pools.get((spec.driver, spec.pool.name), ())):
+        text = collision_text(spec.driver, spec.pool.name, nodes)
+        yield Cause("spec.pool.name", "SamePoolName", f"{text}; put the node's name into the name")
 
 
 def _check_extended(path: str, selectors: Sequence[DeviceSelector]) -> Iterator[Cause]:

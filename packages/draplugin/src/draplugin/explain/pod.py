@@ -8,6 +8,7 @@ from dataclasses import replace
 from draplugin.api import ResourceClaim
 from draplugin.api.claim import AllocationResult, DeviceAllocationResult
 
+from ._reach import may_select
 from .advice import _SMALLER_SEARCH
 from .allocator import _GAVE_UP, _StepLimitError, allocate
 from .cluster import ClusterState, Node, Pod
@@ -36,7 +37,7 @@ def explain_pod(
     Unlike the scheduler, it tries no other devices for a claim if a later claim fails.
     """
     nodes = candidate_nodes(cluster, pod)
-    usable = (node for node in nodes if all(_can_use(claim, node) for claim in claims))
+    usable = (node for node in nodes if all(_can_use(cluster, claim, node) for claim in claims))
     undecided = None
     for node in _distinct_nodes(cluster, usable):
         try:
@@ -71,10 +72,10 @@ def _without_common_node(explanation: Explanation, undecided: Node | None) -> Ex
     return replace(explanation, verdict="waiting", summary=summary, change=change)
 
 
-def _can_use(claim: ResourceClaim, node: Node) -> bool:
+def _can_use(cluster: ClusterState, claim: ResourceClaim, node: Node) -> bool:
     """Return whether the node can access the devices that the claim already has, if any."""
     selector = claim.status.allocation.node_selector if claim.status.allocation else None
-    return selector is None or selector.matches(node.name, node.labels)
+    return may_select(cluster, selector, node)
 
 
 def _allocate_in_order(

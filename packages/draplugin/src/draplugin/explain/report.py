@@ -11,7 +11,7 @@ from draplugin.api import ResourceClaim
 from draplugin.api.claim import DeviceAllocationConfiguration
 from draplugin.api.codec import encode
 
-from . import advice, allocator, placement
+from . import _reach, advice, allocator, placement
 from ._extended import is_extended
 from .allocator import _GAVE_UP, Outcome, allocate
 from .cluster import ClusterState, Node, Pod, claim_key
@@ -34,6 +34,8 @@ _IMMUTABLE = (
     "the API server refuses changes to a claim or its template; delete it and its pods, and create"
     " them again"
 )
+_UNKNOWN = "the verdict is unknown, because the labels of the nodes decide, and no Node is known"
+_SHOW_NODES = "add the Node objects to the files, or run explain as a user who may list Nodes"
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,7 +57,8 @@ class Explanation:
     """Why a claim is allocated, can be allocated, or cannot.
 
     * `verdict`: `allocated`, `possible`, `waiting`, or `error` if the scheduler aborts or the
-      search has reached its limit. A claim whose pod the scheduler has refused is `waiting`.
+      search has reached its limit. It is `unknown` if the labels of nodes decide, and there are no
+      Node objects. A claim whose pod the scheduler has refused is `waiting`.
     * `summary`: the verdict with its reason, such as `can be allocated on node n1: ...`.
     * `change`: the first thing to change, `none` if nothing has to.
     * `node`: the node on which a `possible` claim would be allocated.
@@ -178,8 +181,18 @@ def _explain_pending(
         return Explanation(claim_key(claim), "waiting", summary, change)
     outcomes = {node.name: allocate(cluster, claim, node) for node in nodes}
     rows = tuple(device_rows(cluster, claim, nodes, outcomes))
+    # The verdict depends on the chosen devices, or else on those that no node can reach.
+    decisive = [row for row in rows if row.status is Status.CHOSEN]
+    if all(outcome.devices is None for outcome in outcomes.values()):
+        decisive = list(_reach.unreachable_rows(cluster, claim))
+        replaced = {(row.request, row.device) for row in decisive}
+        rows = (*(row for row in rows if (row.request, row.device) not in replaced), *decisive)
     explanation = _explain_outcomes(cluster, claim, outcomes, rows)
-    notes = tuple(_notes(cluster, claim))
+    if explanation.verdict != "error" and _reach.needs_unknown_labels(cluster, decisive):
+        explanation = replace(
+            explanation, verdict="unknown", summary=_UNKNOWN, change=_SHOW_NODES, node=""
+        )
+    notes = (*_notes(cluster, claim), *_reach.collisions(cluster, claim))
     if explanation.verdict == "waiting":
         notes += tuple(advice.published_values(cluster, rows))
     return replace(explanation, rows=rows, notes=notes)
@@ -252,7 +265,7 @@ def _explain_allocated(
     change = advice.NO_CHANGE
     selector = allocation.node_selector
     is_reachable = selector is None or any(
-        selector.matches(node.name, node.labels) for node in nodes
+        _reach.may_select(cluster, selector, node) for node in nodes
     )
     if pod is not None and not is_reachable:
         summary += "; the pod cannot run on a node that can access these devices"

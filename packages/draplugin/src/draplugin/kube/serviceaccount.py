@@ -29,10 +29,11 @@ class ServiceAccount:
 
     @classmethod
     def find(
-        cls, mount: Path | None = None, environment: Mapping[str, str] = os.environ
+        cls, mount: Path | None = None, environment: Mapping[str, str] | None = None
     ) -> ServiceAccount:
         """Return the service account of this pod. Raises NotConfigured outside of a pod."""
         mount = mount or MOUNT
+        environment = os.environ if environment is None else environment
         host = environment.get("KUBERNETES_SERVICE_HOST")
         port = environment.get("KUBERNETES_SERVICE_PORT")
         if not host or not port:

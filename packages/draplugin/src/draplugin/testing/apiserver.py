@@ -32,9 +32,9 @@ class ApiServerNotFound(Exception):  # noqa: N818 - the reason for skipping a te
     """The programs `etcd` and `kube-apiserver` are not installed."""
 
 
-def find_assets(environment: Mapping[str, str] = os.environ) -> Path:
+def find_assets(environment: Mapping[str, str] | None = None) -> Path:
     """Return the directory of the programs. Raises ApiServerNotFound if one is missing."""
-    named = environment.get(ASSETS)
+    named = (os.environ if environment is None else environment).get(ASSETS)
     if not named:
         raise ApiServerNotFound(
             f"{ASSETS} is not set: it names a directory with {' and '.join(PROGRAMS)}"

@@ -7,9 +7,9 @@ policies of a cluster can refuse further objects.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from draplugin._deprecated import old_names
 from draplugin.api import versions
@@ -20,7 +20,7 @@ from draplugin.cel import NEWEST, Version
 from . import objects, slices
 from ._decoding import decoding_errors
 from ._v1beta1 import check_empty_values
-from .findings import Cause, Field
+from .findings import REQUIRED, Cause, Field
 
 #: API version -> first and last Kubernetes release that serves classes, claims and slices in it.
 SERVED: dict[str, tuple[Version, Version]] = {
@@ -78,10 +78,19 @@ def validate(
     _RULES[kind](root, value)
     if version == "v1beta1":
         check_empty_values(root, obj)
+    if kind == "ResourceSlice" and server < (1, 33):
+        root.causes.extend(_missing_basic(obj))
     # Before 1.34, a server drops the field adminAccess by default.
     if not admin_namespace and server >= (1, 34) and kind.startswith("ResourceClaim"):
         objects.check_admin_access(root, value)
     return ValidationResult(tuple(dict.fromkeys(root.causes)))
+
+
+def _missing_basic(resource_slice: Mapping[str, Any]) -> Iterator[Cause]:
+    """Yield an error for each device without `basic`, which Kubernetes 1.31 and 1.32 require."""
+    for index, device in enumerate((resource_slice.get("spec") or {}).get("devices") or ()):
+        if (device or {}).get("basic") is None:
+            yield Cause(f"spec.devices[{index}].basic", REQUIRED, "write `basic: {}` at least")
 
 
 __all__ = ["SERVED", "Cause", "ValidationResult", "validate"]

@@ -71,8 +71,7 @@ class Target:
             try:
                 _run(self.kubectl, step)
             except KubectlError as error:
-                message = f"{step.text}: {error}\nNo key is lost. Run the command again."
-                raise Problem(message) from None
+                raise Problem(f"{step.text}: {error}\nNo key is lost. {_remedy(error)}") from None
         then = "Press a button on each device"
         if not self.has_crds:
             then = "The devices connect once the operator runs in that namespace"
@@ -86,6 +85,15 @@ class Target:
         everywhere = self.kubectl.without_namespace()
         exists = everywhere.run("get", "namespace", name, "--ignore-not-found")
         return [] if exists else [Step(f"Create the namespace {name}", "create", body)]
+
+
+def _remedy(error: KubectlError) -> str:
+    # kubectl names no reason if the server refuses a single object as invalid.
+    if error.reason in ("Invalid", "BadRequest") or " is invalid" in str(error):
+        return (
+            "The cluster refuses that object. Correct it in your file, and run the command again."
+        )
+    return "Run the command again."
 
 
 def _run(kubectl: Kubectl, step: Step) -> None:

@@ -39,6 +39,7 @@ nav:
   - Install:
       - Try the demo: docs/start/demo.md
       - Install, update, roll back and uninstall: docs/start/install.md
+      - Questions of an administrator: docs/start/questions.md
       - Install with Helm: docs/start/helm.md
       - Install with kubectl or kustomize: docs/start/kubectl.md
       - Install with Flux or Argo CD: docs/start/gitops.md
@@ -63,7 +64,6 @@ nav:
       - Write a claim by hand: docs/how-to/single-pod.md
   - Keep it running:
       - Troubleshooting: docs/how-to/troubleshooting.md
-      - What disconnects all devices, and reboots: docs/how-to/disconnects.md
       - Back up, restore, or move to a new server: docs/how-to/backup.md
       - Move, add or replace a dongle or a node: docs/how-to/radios.md
       - Encrypt the Bluetooth keys: docs/how-to/encryption.md
@@ -88,6 +88,16 @@ nav:
       - Decide who can use which controller: deploy/samples/rooms/README.md
   - Reference:
       - Devices, claims and conditions: docs/reference/devices.md
+      - What a claim gives a pod: docs/reference/claims.md
+      - What kubectl bluetooth use does: docs/reference/use.md
+      - What disconnects all devices, and reboots: docs/reference/disconnects.md
+      - Recover from rare accidents: docs/reference/recovery.md
+      - How keyboards and remotes behave: docs/reference/keyboards.md
+      - The media bus: docs/reference/media-bus.md
+      - Rules for the settings of bluetoothd: docs/reference/settings.md
+      - Details of the installer: docs/reference/installer.md
+      - Details of the web page: docs/reference/web.md
+      - Differences from the Go operator: docs/reference/go-operator.md
       - Which controllers work: docs/reference/controllers.md
       - Limits of files and values: docs/reference/limits.md
       - The kubectl plugin: packages/kubectl-bluetooth/README.md

@@ -244,7 +244,7 @@ def on_nodes(field, key, *values):
 async def test_a_device_that_other_nodes_can_reach_causes_one_warning(
     undo, caplog, nodes, warnings
 ):
-    obj = claim_object()
+    obj = claim_object(ref())
     allocation = obj["status"]["allocation"]
     obj["status"]["allocation"] = {"devices": allocation["devices"], **nodes}
     for key in ("colour", "brightness"):

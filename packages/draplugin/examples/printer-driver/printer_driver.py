@@ -22,7 +22,6 @@ from pathlib import Path
 
 from draplugin import (
     Api,
-    ApiError,
     Claim,
     ClaimRef,
     Device,
@@ -34,7 +33,7 @@ from draplugin import (
     wait_for_termination,
 )
 from draplugin.driver.slices import DevicePool, PoolPublisher
-from draplugin.kube import DEVICECLASSES, RESOURCECLAIMS
+from draplugin.kube import DEVICECLASSES, RESOURCECLAIMS, ApiError
 
 DRIVER = "printers.example.com"
 FLOOR_LABEL = f"{DRIVER}/floor"

@@ -57,7 +57,10 @@ async def accounts(kubectl, api, tmp_path):
         token = kubectl("create", "token", f"printer-{program}", "-n", "printers").strip()
         kubeconfigs[program] = with_token(api, token, tmp_path / program)
     yield kubeconfigs
-    kubectl("delete", "--wait=false", "--ignore-not-found", "-f", "-", stdin=applied)
+    # The namespace stays, because the next test could create nothing in it while it is deleted.
+    others = yaml.safe_dump_all(it for it in documents if it["kind"] in APPLIED - {"Namespace"})
+    kubectl("delete", "--ignore-not-found", "-f", "-", stdin=others)
+    kubectl("delete", "resourceslices", f"--field-selector=spec.driver={DRIVER}")
 
 
 @pytest.fixture

@@ -103,7 +103,7 @@ MISTAKES = [
     (CLASS, "", "create DeviceClass den"),
     ("taints: *t", "taints: [{key: a/y, effect: NoSchedule}]", "add a toleration for a/y:NoSchedule"),
     (CLAIM, f"{CLAIM}---\n{OTHER_CLAIM}{allocated(devices='b')}", "wait until claim default/other"),
-    (SLICE, SLICE.replace("nodeName: den", "perDeviceNodeSelection: true").replace("- {name: a", "- {nodeName: den, name: a").replace("- {name", "- {nodeName: hall, name"), "run the pod on a node that can access"),
+    (SLICE, SLICE.replace("nodeName: den", "perDeviceNodeSelection: true").replace("- {name: a", "- {nodeName: den, name: a").replace("- {name", "- {nodeName: hall, name"), "no node can reach den.example/den/b, which needs the node hall"),
     (SLICE, SLICE.replace("nodeName: den", "nodeName: hall") + HALL, "label a node, or change the pod's nodeSelector"),
     ("    requests:\n", "    requests:\n    - {name: s, exactly: {deviceClassName: den, count: 2, tolerations: [operator: Exists]}}\n", "request fewer devices"),
     (CLAIM, CLAIM.replace("{name: den}", "{name: den, deletionTimestamp: '2026-01-01T00:00:00Z'}"), "end the pods that use it, and create it again"),

@@ -132,7 +132,7 @@ def parser() -> argparse.ArgumentParser:
         _add_kubectl_options(command)
         return command
 
-    _add_pair_options(add("pair", "Pair a device, and print a claim for it"))
+    _add_pair_options(add("pair", "Pair a controller, a keyboard or another device"))
     _add_use_options(add("use", "Give controllers to a Deployment or a StatefulSet", ("yaml",)))
     _add_switch_options(
         add("switch", "Start a workload, and stop the workloads that have its controllers", ())

@@ -75,7 +75,7 @@ def test_a_missing_kubectl_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 COMPLETIONS: dict[str, tuple[list[str], list[str]]] = {
-    "commands": (["pa"], ["pair\tPair a device, and print a claim for it"]),
+    "commands": (["pa"], ["pair\tPair a controller, a keyboard or another device"]),
     "options": (
         ["claim", "--t"],
         ["--template\tprint a ResourceClaimTemplate instead of a ResourceClaim"],

@@ -153,10 +153,10 @@ def _unreachable(_: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) -> 
         free = Counter(row.node for row in own if row.status in _FREE)
         unreachable = next((row for row in own if not row.node), None)
         if unreachable and max(free.values(), default=0) < (option.spec.count or 1):
-            return (
-                f"label or add a node: no node can reach {unreachable.device}, which"
-                f" {unreachable.reason}"
-            )
+            change = "check the node selection of the ResourceSlices"
+            if " label " in unreachable.reason:
+                change = "correct the labels of a node"
+            return f"{change}: no node can reach {unreachable.device}, which {unreachable.reason}"
     return ""
 
 

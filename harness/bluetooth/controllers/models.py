@@ -245,7 +245,7 @@ MODELS = {
         button=("KEY_ENTER", 0, reports.KEY_ENTER),
         advice=(
             "If it does not announce itself as a keyboard, [the key that wakes it can be"
-            " lost](../how-to/keyboards.md#after-a-sleep)."
+            " lost](keyboards.md#after-a-sleep)."
         ),
     ),
     "scanner": Model(
@@ -261,7 +261,7 @@ MODELS = {
         button=("KEY_ENTER", 2, reports.KEY_ENTER),
         advice=(
             "Put it into its keyboard mode (HID). The pod receives [the whole code, even of the"
-            " first scan after a sleep](../how-to/keyboards.md#after-a-sleep)."
+            " first scan after a sleep](keyboards.md#after-a-sleep)."
         ),
     ),
     "ipega": Model(

@@ -123,6 +123,12 @@ def test_a_probe_waits_for_the_end_of_a_connection_attempt():
     assert probes == [50]
 
 
+def test_a_probe_for_an_unanswered_command_is_not_forgotten_while_it_waits():
+    story = {"radio": lambda now: replace(UP, commands=now >= 10), "has_devices": False}
+    probes, _, _ = watch(range(10, 40, 10), connects=lambda now: now <= 20, **story)
+    assert probes == [30]
+
+
 @pytest.mark.looptime
 @pytest.mark.parametrize(("attempt_ends_at", "probed_at"), [(0, 0), (20, 20), (3600, 25)])
 async def test_a_single_probe_waits_too_but_not_for_ever(monkeypatch, attempt_ends_at, probed_at):

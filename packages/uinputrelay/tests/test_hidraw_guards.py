@@ -10,7 +10,7 @@ from unittest.mock import MagicMock, Mock
 
 import pytest
 from uinputrelay import DesiredPeripheral, DesiredState, HidrawState, ReservedNumber, Snapshot
-from uinputrelay._hidraw import _device, _gamepad, _kernellog
+from uinputrelay._hidraw import _device, _gamepad, _kernellog, _mirror
 from uinputrelay._hidraw._filter import DUALSENSE, DUALSHOCK
 from uinputrelay._hidraw._requests import Requests
 from uinputrelay.engine import _hidraw
@@ -22,6 +22,7 @@ PAD = Snapshot("Pad", 5, 0x054C, 0x0CE6, 1)
 # include/uapi/linux/uhid.h
 CLOSE, OUTPUT, GET_REPORT, SET_REPORT = 5, 6, 9, 13
 EIO = 5
+MOTORS = slice(2, 4)
 
 
 @pytest.fixture
@@ -69,6 +70,60 @@ def test_a_program_can_only_read_a_feature_report(requests_of, kind, report_type
     requests, kernel = requests_of(DUALSENSE)
     requests._handle(struct.pack("<IIBB", kind, 1, 5, report_type))
     assert struct.unpack_from("<8xH", kernel.recv(4096)) == (error,)
+
+
+def test_the_next_relay_does_not_continue_with_running_motors(requests_of):
+    before, _ = requests_of(DUALSENSE)
+    before._handle(output(RUMBLE))
+    after, _ = requests_of(DUALSENSE)
+    assert (before.effects[MOTORS], after.effects[MOTORS]) == (b"\x07\x09", bytes(2))
+
+
+@pytest.fixture
+def mirror(requests_of, monkeypatch, tmp_path):
+    """A mirror without its thread. A program has started the motors of its gamepad."""
+    requests, _ = requests_of(DUALSENSE)
+    requests._handle(output(RUMBLE))
+    requests.stop = Mock()
+    for name in ("threading", "select", "Gamepad", "in_background"):
+        monkeypatch.setattr(_mirror, name, MagicMock())
+    monkeypatch.setattr(_mirror.sys, "setswitchinterval", Mock())
+    monkeypatch.setattr(_mirror, "Requests", lambda *_: requests)
+    made = _mirror.HidrawMirror(
+        requests._fd, -1, DUALSENSE, ADDRESS, on_features=Mock(), on_gamepad=Mock()
+    )
+    made._connect(SimpleNamespace(sysfs_path=tmp_path))
+    yield made
+    made.stop()
+
+
+def motors_sent(gamepad):
+    return [call.args[0][MOTORS] for call in gamepad.set_effects.call_args_list]
+
+
+def test_the_motors_stop_when_the_relay_ends(mirror):
+    gamepad = mirror._gamepad
+    mirror._is_stopped = True
+    mirror._run()
+    assert motors_sent(gamepad) == [bytes(2)]
+
+
+def test_the_motors_stop_on_a_gamepad_that_is_given_up_and_stay_off_at_its_return(mirror, tmp_path):
+    gamepad = mirror._gamepad
+    mirror._connect(None)
+    assert motors_sent(gamepad) == [bytes(2)]
+    mirror._connect(SimpleNamespace(sysfs_path=tmp_path))
+    assert mirror._requests.effects[MOTORS] == bytes(2)
+
+
+def test_the_gamepad_gets_at_most_one_report_in_each_interval(mirror, monkeypatch):
+    sent = []
+    for now in (1.0, 1.0 + _mirror.WRITE_INTERVAL / 2, 1.0 + _mirror.WRITE_INTERVAL):
+        monkeypatch.setattr(_mirror, "time", Mock(monotonic=lambda now=now: now))
+        mirror._write_at = [0.0]
+        mirror._step()
+        sent.append(len(motors_sent(mirror._gamepad)))
+    assert sent == [1, 1, 2]
 
 
 def test_a_device_with_a_number_that_real_devices_get_is_not_used(monkeypatch, tmp_path):

@@ -99,7 +99,8 @@ def next_liveness(before: Liveness, radio: CountedRadio, now: float, signs: Sign
     is_command_waiting = (
         radio.commands != before.radio.commands and radio.events == before.radio.events
     )
-    if not is_command_waiting and now < state.silent_since + silence:
+    is_postponed = state.postponed_since is not None
+    if not (is_command_waiting or is_postponed or now >= state.silent_since + silence):
         return state
     postponed_since = now if state.postponed_since is None else state.postponed_since
     if signs.is_connecting and now < postponed_since + LONGEST_POSTPONEMENT:

@@ -142,8 +142,9 @@ def _fault(facts: Facts, radio: KernelRadio | None) -> Finding | None:
         return problem_finding(f"{text} This shows why:", KERNEL_LOG)
     if is_unique and _stays_down(facts, radio):
         text = (
-            f"Radio {radio.name} is down, and the operator cannot switch it on, so no controller"
-            " works. Unplug it and plug it in again, or restart the node. This shows why:"
+            f"Radio {radio.name} is down although the operator tries to switch it on, so no"
+            " controller works. If this lasts, unplug it and plug it in again, or restart the node."
+            " This shows why:"
         )
         return problem_finding(text, KERNEL_LOG)
     return None

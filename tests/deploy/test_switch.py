@@ -28,7 +28,7 @@ def test_a_second_use_leads_to_switch_which_stops_the_holder_and_a_waiting_workl
     room.apply(game(), game(name="doom"))
     room.plugin("use", "doom", "--force", "--timeout=0")
     refusal = room.plugin("use", "game", "--players=2", status=3)
-    assert re.search("(?s)in use by deployment .*/kodi.*bluetooth switch.*--force", refusal)
+    assert re.search("(?s)in use by deployment .*/kodi.*take turns.*switch.*--force", refusal)
     room.follow({"command": re.search("kubectl scale .*", refusal)[0]})
     command = re.search("kubectl bluetooth switch .*", room.plugin("use", "game", "--players=2"))[0]
 

@@ -37,6 +37,7 @@ NOT_RUN = {
     "kubectl logs deployment/": "it needs the web page, which this node does not have",
     "kubectl describe validatingadmissionpolicybinding ": "the same",
     "{command}": "it is a parameter, and one of the other commands",
+    "kubectl {arguments}": "it is a command from a message of the operator, and one of the others",
     "{found['command']}": "it is one of the commands of the operator's doctor",
 }
 # The guest's user is root.
@@ -70,7 +71,7 @@ async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
 
     failures = {}
     # The commands for workloads need such workloads: tests/deploy/test_workload_diagnosis.py runs them.
-    without = ("workloads", "diagnosis", "leftover_device_files")
+    without = ("workloads", "rollout", "diagnosis", "leftover_device_files")
     for command in sorted(suggested_commands(values, without), key=disturbs):
         plain = command.removeprefix("sudo ")
         if reasons := [why for start, why in NOT_RUN.items() if plain.startswith(start)]:

@@ -677,10 +677,10 @@ spec:
           after you restore a backup, it creates the Peripheral too. The Peripheral
           stays while the device is off. If you delete the Peripheral, the device
           is unpaired: the pod that uses the device is evicted, and then the Bluetooth
-          keys are deleted. In a cluster without device taints, you have to delete
-          that pod yourself. The name of the Peripheral is the address of the device
-          in lower case with dashes, such as a0-ab-51-33-b7-12. The device has the
-          same name in the ResourceSlice.'
+          keys are deleted. In a cluster without device taints, you have to restart
+          that pod''s workload, which `kubectl bluetooth unpair` offers. The name
+          of the Peripheral is the address of the device in lower case with dashes,
+          such as a0-ab-51-33-b7-12. The device has the same name in the ResourceSlice.'
         properties:
           apiVersion:
             description: Always bluetooth.liken.sh/v1alpha1.

@@ -93,9 +93,10 @@ spec:
             has no Peripheral, for example after you restore a backup, it creates the Peripheral
             too. The Peripheral stays while the device is off. If you delete the Peripheral, the
             device is unpaired: the pod that uses the device is evicted, and then the Bluetooth keys
-            are deleted. In a cluster without device taints, you have to delete that pod yourself.
-            The name of the Peripheral is the address of the device in lower case with dashes, such
-            as a0-ab-51-33-b7-12. The device has the same name in the ResourceSlice.
+            are deleted. In a cluster without device taints, you have to restart that pod's
+            workload, which `kubectl bluetooth unpair` offers. The name of the Peripheral is the
+            address of the device in lower case with dashes, such as a0-ab-51-33-b7-12. The device
+            has the same name in the ResourceSlice.
           x-kubernetes-validations:
             - rule: self.metadata.name.matches('^([0-9a-f]{2}-){5}[0-9a-f]{2}$')
               message: >-

@@ -10,7 +10,7 @@ import os
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import pytest
 
@@ -88,6 +88,12 @@ def binaries(config: pytest.Config) -> Path:
     return older.binaries(release) if release else build.binaries()
 
 
+def chosen(config: pytest.Config) -> dict[str, Any]:
+    """Return the arguments of `controlplane.start` that the options of this test run ask for."""
+    gates = _WITHOUT_TAINTS if config.getoption("without_device_taints") else {}
+    return {"binaries": binaries(config), "feature_gates": gates}
+
+
 def pytest_collection_finish(session: pytest.Session) -> None:
     """Get Kubernetes before the first test, whose timeout is too short for compiling it."""
     needed = any(item.get_closest_marker(name) for item in session.items for name in _TIMEOUTS)
@@ -131,8 +137,7 @@ def shared_control_plane(config: pytest.Config) -> ControlPlane:
     from harness.cluster import controlplane
 
     if _RUNNING not in config.stash:
-        gates = _WITHOUT_TAINTS if config.getoption("without_device_taints") else {}
-        config.stash[_RUNNING] = controlplane.start(binaries=binaries(config), feature_gates=gates)
+        config.stash[_RUNNING] = controlplane.start(**chosen(config))
         config.add_cleanup(config.stash[_RUNNING].stop)
         tiers.require_release(config, "kubernetes", _release(config))
     return config.stash[_RUNNING]
@@ -160,7 +165,7 @@ def reused_control_plane(pytestconfig: pytest.Config) -> Iterator[ReusedControlP
     from harness.cluster import controlplane
     from harness.cluster.reuse import ReusedControlPlane
 
-    reused = ReusedControlPlane(lambda: controlplane.start(binaries=binaries(pytestconfig)))
+    reused = ReusedControlPlane(lambda: controlplane.start(**chosen(pytestconfig)))
     yield reused
     reused.stop()
 

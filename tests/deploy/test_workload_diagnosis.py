@@ -463,6 +463,13 @@ def test_doctor_names_the_cause_and_its_advice_repairs_it(den, mishap):
     )
 
 
+def test_the_option_without_device_taints_reaches_this_cluster(den, pytestconfig):
+    """Otherwise the shard mishaps-without-taints would only repeat the run with taints."""
+    if not pytestconfig.getoption("without_device_taints"):
+        pytest.skip("this run does not have the option --without-device-taints")
+    assert not den.has_taints()
+
+
 # -- the other commands
 
 

@@ -81,6 +81,28 @@ def test_a_device_can_be_announced_before_its_adapter(
     assert cache.devices[PATHS[2]].adapter_address == ADAPTER
 
 
+@pytest.mark.parametrize(
+    ("signals", "connected"),
+    [
+        ([{"ServicesResolved": True}], True),
+        ([{"ServicesResolved": False}], False),
+        ([{"ServicesResolved": True}, {"ServicesResolved": False}], True),
+        ([{"ServicesResolved": True}, {"Connected": False}], False),
+        ([{"ServicesResolved": True, "Connected": False}], False),
+    ],
+)
+def test_resolved_services_announce_a_connection(signals, connected):
+    cache = ObjectCache(
+        {
+            HCI0: {ADAPTER1: {"Address": ADAPTER.colons}},
+            PATHS[2]: {DEVICE: {"Address": PAD.colons, "Adapter": HCI0, "Connected": False}},
+        }
+    )
+    for changed in signals:
+        cache.properties_changed(PATHS[2], DEVICE, changed, [])
+    assert cache.devices[PATHS[2]].connected is connected
+
+
 def test_devices_are_removed_with_their_adapter() -> None:
     cache = ObjectCache(
         {

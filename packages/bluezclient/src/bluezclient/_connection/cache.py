@@ -4,6 +4,10 @@ bluetoothd can announce the interfaces of an object one after another, for examp
 Device1. It sends no signal when `Bonded` becomes false (BlueZ `device_remove_bonding`), so `Bonded`
 must be read again when `Paired` becomes false.
 
+Nor does it announce `Connected` if it sees the socket of an LE connection before the kernel's event
+for that connection (BlueZ 5.87, src/device.c, att_connect_cb). That can happen after `Connect` or
+`Pair` on a busy machine. It does announce `ServicesResolved`, which only a connected device has.
+
 Anyone in range can cause a thousand signals a second. A signal therefore decodes only the object
 that it is about.
 """
@@ -79,6 +83,8 @@ class ObjectCache:
         properties = self._objects.get(path, {}).get(interface)
         if properties is None:
             return False
+        if interface == DEVICE and changed.get("ServicesResolved") is True:
+            properties["Connected"] = True
         properties.update(changed)
         for name in invalidated:
             properties.pop(name, None)

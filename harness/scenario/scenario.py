@@ -440,6 +440,8 @@ class Scenario:
         await self.controller.wake()
         await self.controller.wait_usable()
         await self._wait_for_input_nodes(True)
+        for node in inputs.of(self.address):
+            await asyncio.to_thread(inputs.wait_for_driver, node.path)
         await self._wait_until_connected(True)
         await self.wait_until_published()
 

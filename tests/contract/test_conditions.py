@@ -107,7 +107,7 @@ async def test_the_pod_of_a_gamepad_that_returns_with_other_firmware_is_evicted(
         PERIPHERALS,
         gamepad.name,
         lambda peripheral: (
-            "The device has other input nodes now, as after a firmware update or a remapped key."
+            "The device has other buttons or axes now, as after a firmware update or a remapped key."
             in condition(peripheral, "InputReady")["message"]
         ),
     )

@@ -171,7 +171,7 @@ async def test_a_bond_that_has_never_connected_carries_input_and_no_class_and_pa
     ]
     await client.create(RESOURCECLAIMS, claim)
     await client.create(PODS, new_pad.pod_manifest())
-    await wait_for_event(new_pad, node_in_guest, "player", "has no input node on node")
+    await wait_for_event(new_pad, node_in_guest, "player", "has no device file on node")
     await new_pad.end_pod()
 
 

@@ -295,6 +295,8 @@ def volume_is_unbound(den):
 def rule_taints_the_pad(den):
     if "devicetaintrules" not in den.kubectl("api-resources", "--api-group=resource.k8s.io"):
         pytest.skip("this Kubernetes does not serve DeviceTaintRules")
+    if not den.has_taints():
+        pytest.skip("device taints are switched off, so a DeviceTaintRule keeps no pod waiting")
     taint = {"key": "example.com/broken", "effect": "NoSchedule"}
     spec = {"deviceSelector": {"driver": DRIVER, "device": HAND}, "taint": taint}
     head = {"apiVersion": "resource.k8s.io/v1", "kind": "DeviceTaintRule"}

@@ -6,12 +6,13 @@ import asyncio
 import json
 import subprocess
 from collections.abc import AsyncIterator, Iterator
-from contextlib import asynccontextmanager, contextmanager, suppress
+from contextlib import asynccontextmanager, closing, contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from harness.cluster import ports
 from harness.cluster.components import HOST_FROM_GUEST, LOOPBACK
+from harness.cluster.tunnel import splice
 from tools import cache
 
 # This environment variable tells the guest the address of the registry.
@@ -54,22 +55,25 @@ def running(storage: Path | None = None) -> Iterator[str]:
 
 @asynccontextmanager
 async def forwarded(address: str) -> AsyncIterator[None]:
-    """Forward connections to the port of `address` from the guest's loopback to the host."""
-    port = int(address.partition(":")[2])
+    """Forward connections to the port of `address` from the guest's loopback to the host.
 
-    async def copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        with suppress(ConnectionError):
-            while data := await reader.read(1 << 16):
-                writer.write(data)
-                await writer.drain()
-        writer.close()
+    Connections that are still open at the end are closed. containerd keeps idle ones for a while.
+    """
+    port = int(address.partition(":")[2])
+    tasks: list[asyncio.Task[None]] = []
 
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        answers, requests = await asyncio.open_connection(HOST_FROM_GUEST, port)
-        await asyncio.gather(copy(reader, requests), copy(answers, writer))
+        with closing(writer):
+            await splice((reader, writer), await asyncio.open_connection(HOST_FROM_GUEST, port))
 
-    server = await asyncio.start_server(serve, LOOPBACK, port)
+    def accepted(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        tasks.append(asyncio.create_task(serve(reader, writer)))
+
+    server = await asyncio.start_server(accepted, LOOPBACK, port)
     try:
         yield
     finally:
         server.close()
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)

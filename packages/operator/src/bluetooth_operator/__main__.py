@@ -122,11 +122,10 @@ def _run(parsed: argparse.Namespace, configuration: config.Config) -> int:
 
         return asyncio.run(command.run(configuration, as_json=parsed.json))
     if parsed.command == "restore":
-        # In a container this is process 1, which ignores signals that it does not handle.
-        signal.signal(signal.SIGTERM, lambda *_: sys.exit(FAILED))
-        from .bonds import restore_at_start
-
-        asyncio.run(restore_at_start.restore_all(configuration))
+        try:
+            asyncio.run(_restore_until_signal(configuration))
+        except asyncio.CancelledError:
+            return FAILED
         return 0
     return asyncio.run(_run_until_signal(configuration))
 
@@ -166,6 +165,27 @@ def _versions() -> str:
     return f"bluetooth-operator {__version__} ({', '.join(parts)}, Python {sys.version.split()[0]})"
 
 
+def _cancel_on(*signals: signal.Signals) -> None:
+    """Let these signals cancel the current task.
+
+    In a container this is process 1, which ignores signals that it does not handle. A handler must
+    not raise SystemExit: inside asyncio's own code that can lose the next step of a task, and
+    `asyncio.run` then waits for that task forever.
+    """
+    task = asyncio.current_task()
+    assert task is not None
+    for number in signals:
+        asyncio.get_running_loop().add_signal_handler(number, task.cancel)
+
+
+async def _restore_until_signal(configuration: config.Config) -> None:
+    """Restore all bonds. SIGTERM cancels that."""
+    _cancel_on(signal.SIGTERM)
+    from .bonds import restore_at_start
+
+    await restore_at_start.restore_all(configuration)
+
+
 async def _run_until_signal(configuration: config.Config) -> int:
     """Run the operator until SIGTERM or SIGINT, and return the exit status.
 
@@ -175,11 +195,7 @@ async def _run_until_signal(configuration: config.Config) -> int:
     # asyncio allocates a buffer of 256 KiB for each TLS connection, although a TLS record contains
     # at most 16 KiB. The attribute is undocumented; if Python drops it, this line has no effect.
     asyncio.sslproto.SSLProtocol.max_size = 32 * 1024
-    task = asyncio.current_task()
-    assert task is not None
-    loop = asyncio.get_running_loop()
-    for number in (signal.SIGTERM, signal.SIGINT):
-        loop.add_signal_handler(number, task.cancel)
+    _cancel_on(signal.SIGTERM, signal.SIGINT)
     try:
         if configuration.restore:
             from .bonds.restore_at_start import restore_in_pod

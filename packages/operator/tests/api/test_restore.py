@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import shutil
+import signal
 import sys
 from asyncio import StreamReader, StreamWriter
 from asyncio.subprocess import PIPE, Process
@@ -45,7 +46,8 @@ async def start(system: System, kubeconfig: Path | None = None) -> Process:
             str(config.bluetooth),
         ),
     )
-    program = (sys.executable, "-m", "bluetooth_operator", "restore")
+    # A shell makes its background jobs ignore SIGINT, and their children inherit that.
+    program = ("env", "--default-signal=INT", sys.executable, "-m", "bluetooth_operator", "restore")
     return await asyncio.create_subprocess_exec(*program, *options, stderr=PIPE)
 
 
@@ -129,8 +131,9 @@ async def test_it_waits_for_the_api_server(system: System, tmp_path: Path) -> No
         assert await asyncio.wait_for(process.wait(), TIMEOUT) == 0
 
 
-async def test_it_ends_when_its_pod_is_deleted_while_it_waits(
-    system: System, tmp_path: Path
+@pytest.mark.parametrize(("number", "status"), [(signal.SIGTERM, 1), (signal.SIGINT, 130)])
+async def test_a_signal_ends_it_while_it_waits(
+    system: System, tmp_path: Path, number: int, status: int
 ) -> None:
     assert system.config.kubeconfig is not None
     kubeconfig = json.loads(system.config.kubeconfig.read_text())
@@ -139,5 +142,5 @@ async def test_it_ends_when_its_pod_is_deleted_while_it_waits(
     process = await start(system, kubeconfig=tmp_path / "kubeconfig")
     assert process.stderr is not None
     await process.stderr.readline()
-    process.terminate()
-    assert await asyncio.wait_for(process.wait(), TIMEOUT) == 1
+    process.send_signal(number)
+    assert await asyncio.wait_for(process.wait(), TIMEOUT) == status

@@ -53,4 +53,6 @@ async def test_a_device_is_connected_although_bluetoothd_does_not_announce_it(
     await remote.sleep()
     await until_reason(client, adapter, address, Reason.DISCONNECTED_BY_DEVICE)
     if "is already connected" not in bluetoothd.daemon.output():
-        pytest.skip("this bluetoothd has announced the connection, so it lacks the fault")
+        pytest.skip(
+            "bluetoothd announced the connection, so this run did not test a missing signal"
+        )

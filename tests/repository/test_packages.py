@@ -86,6 +86,28 @@ def test_the_operator_depends_on_all_libraries() -> None:
     assert dependencies == set(FOLDERS) - {"operator", "kubectl-bluetooth", "web"}
 
 
+def module(folder):
+    (typed,) = (PACKAGES / folder).glob("src/*/py.typed")
+    return typed.parent.name
+
+
+@pytest.mark.parametrize("folder", FOLDERS)
+def test_the_unit_tests_of_a_package_import_no_package_that_it_does_not_depend_on(folder):
+    """`./dev nox -s tests` runs them with only the package's wheel and its dependencies."""
+    installed = {folder, *(dependency for dependency, _ in internal_dependencies(folder))}
+    # tools.compatibility imports every package.
+    missing = ["tools.compatibility", *(module(other) for other in set(FOLDERS) - installed)]
+    statement = re.compile(rf"^(?:from|import) ({'|'.join(missing)})\b", re.MULTILINE)
+    tests = PACKAGES / folder / "tests"
+    found = [
+        f"{path.relative_to(tests)} imports {imported}"
+        for path in tests.rglob("*.py")
+        if path.relative_to(tests).parts[0] not in ("api", "cluster", "lab")
+        for imported in statement.findall(path.read_text())
+    ]
+    assert not found
+
+
 @pytest.mark.parametrize("folder", FOLDERS)
 def test_a_package_has_readme_licence_changelog_and_type_marker(folder: str) -> None:
     home = PACKAGES / folder

@@ -7,71 +7,12 @@ from kubectl_bluetooth.shared.diagnosis.privilege import ADDED, HIDAPI, HIDAPI_O
 from kubectl_bluetooth.shared.diagnosis.programs import Program
 from kubectl_bluetooth.workloads import hidapi_variable
 from kubectl_bluetooth.workloads.template import Requirements, template
-from kubectl_bluetooth.workloads.use import Options
-
-from tools.compatibility.samples.workloads import CASES, run_use
 
 from .conftest import RecordedKubectl, refused
 from .test_diagnosis import GAME, PAD, TV, UDEV, cluster_with, workload_with
 
 PRIVILEGED = {"securityContext": {"privileged": True}}
 ON = {"name": HIDAPI, "value": "1"}
-
-
-def program_in(objects):
-    return objects[0]["spec"]["template"]["spec"]["containers"][1]
-
-
-def use(objects, **options):
-    return run_use(objects, Options("deployment/program", force=True, **options))
-
-
-def variables(objects):
-    return [entry["value"] for entry in program_in(objects)["env"] if entry["name"] == HIDAPI]
-
-
-@pytest.fixture
-def converted():
-    """A privileged workload after `use`."""
-    objects = use([CASES["use-privileged"].workload], players=2)
-    assert variables(objects) == ["0"]
-    return objects
-
-
-def end_the_privilege(objects):
-    program_in(objects)["securityContext"] = {}
-
-
-def set_another_value(objects):
-    program_in(objects)["env"] = [ON]
-
-
-def take_the_variable_over(objects):
-    del objects[0]["metadata"]["annotations"][ADDED]
-
-
-# What the user changes and the options of the next `use` -> the values of the variable afterwards.
-NEXT_USE = {
-    "nothing": (None, {}, ["0"]),
-    "--undo": (None, {"undo": True}, []),
-    "--hidraw": (None, {"hidraw": True}, []),
-    "only a remote": (None, {"preset": "kiosk"}, []),
-    "another container": (None, {"container": "proxy"}, []),
-    "the privilege is gone": (end_the_privilege, {}, []),
-    "a value of the user": (set_another_value, {}, ["1"]),
-    "a value of the user, and --undo": (set_another_value, {"undo": True}, ["1"]),
-    "the user's own 0, and --hidraw": (take_the_variable_over, {"hidraw": True}, ["0"]),
-}
-
-
-@pytest.mark.parametrize(("change", "options", "values"), NEXT_USE.values(), ids=NEXT_USE)
-def test_use_removes_only_its_own_variable(converted, change, options, values):
-    if change:
-        change(converted)
-    after = use(converted, **options)
-    assert variables(after) == values
-    is_marked = ADDED in after[0]["metadata"].get("annotations", {})
-    assert is_marked == (values == ["0"] and not change)
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import re
-import subprocess
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
@@ -249,18 +248,18 @@ def misplaced_answers(controller):
     return re.findall("command result mismatch.*|no pending response.*", controller.log.read_text())
 
 
-def hci(group: int, command: int, parameters: bytes = b"") -> None:
-    """Send a command to the radio, past the kernel's own state."""
-    words = [f"{number:#x}" for number in (group, command, *parameters)]
-    subprocess.run(["hcitool", "-i", "hci0", "cmd", *words], check=True, capture_output=True)
+async def reset(events: asyncio.StreamReader, radio: asyncio.StreamWriter) -> None:
+    """Send Reset, and wait for its Command Complete (Core, Vol 4 Part E 7.3.2 and 7.7.14)."""
+    radio.write(bytes.fromhex("01030c00"))
+    await events.readuntil(bytes.fromhex("040e04 01 030c 00"))
 
 
-async def connect(remote: Remote) -> None:
+async def connect(radio: asyncio.StreamWriter, remote: Remote) -> None:
     """Send LE Extended Create Connection to a random address (Core, Vol 4 Part E 7.8.66)."""
     address = bytes.fromhex(remote.address.replace(":", ""))[::-1]
     timings = bytes.fromhex("6000 6000 1800 2800 0000 2a00 0000 0000")
     await remote.wait_advertisement()
-    hci(0x08, 0x43, b"\0\0\1" + address + b"\1" + timings)
+    radio.write(bytes.fromhex("0143201a 000001") + address + b"\1" + timings)
     await remote.wait_connected()
 
 
@@ -268,17 +267,20 @@ async def connect(remote: Remote) -> None:
 async def test_a_remote_advertises_again_after_a_reset_of_the_radio_has_dropped_its_link(
     remote: Remote,
 ) -> None:
-    await asyncio.to_thread(subprocess.run, ["hciconfig", "hci0", "up"], check=True)
-    await remote.advertise()
-    await connect(remote)
+    # This radio has no kernel. A kernel ends an unused link after 2 s (HCI_DISCONN_TIMEOUT), and
+    # could hit the second link, which gets the handle of the first one at about that time.
+    events, radio = await asyncio.open_unix_connection(PEER_SOCKET)
+    with closing(radio):
+        await remote.advertise()
+        await connect(radio, remote)
 
-    hci(0x03, 0x03)  # Reset
-    await remote.wait_connected(False)
-    await connect(remote)
+        await reset(events, radio)
+        await remote.wait_connected(False)
+        await connect(radio, remote)
 
-    hci(0x03, 0x03)
-    await remote.sleep()
-    assert not remote.connected
+        await reset(events, radio)
+        await remote.sleep()
+        assert not remote.connected
 
 
 async def test_a_command_that_fails_raises_an_error_with_the_reason(dualsense: DualSense) -> None:

@@ -33,7 +33,7 @@ def problem(item: Item, offered: set[Item]) -> str:
 @pytest.mark.timeout(300)
 def test_all_that_a_release_offers_is_kept_except_what_its_listing_marks() -> None:
     offered = offer(ROOT)
-    assert {"beb849b", "9ec6a35", "0.2.0", "0.3.0", "0.4.0"} <= LISTINGS.keys()
+    assert {"beb849b", "9ec6a35", "0.2.0", "0.3.0", "0.4.0", "0.5.0"} <= LISTINGS.keys()
     broken = [
         f"{release}: {item}: {found}"
         for release, (promised, _) in LISTINGS.items()

@@ -238,6 +238,7 @@ DIGESTS = {
     "0.2.0": ("desired_digest", "264cde40b319470b"),
     "0.3.0": ("desired_digest", "264cde40b319470b"),
     "0.4.0": ("desired_digest", "264cde40b319470b"),
+    "0.5.0": ("desired_digest", "264cde40b319470b"),
 }
 
 

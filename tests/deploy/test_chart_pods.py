@@ -169,8 +169,7 @@ def test_the_charts_own_names_and_invalid_values_are_refused(values, message):
 @pytest.mark.parametrize("values", [{}, {"env": {"operator": variables("A")}}], ids=str)
 def test_the_chart_renders_the_same_with_only_the_defaults_of_its_first_release(tmp_path, values):
     """`helm upgrade --reuse-values` replaces the defaults with those of the installed chart."""
-    record = listing.read(CHART.parents[1] / "tests/releases/0.2.0/api.txt")
-    known = {item.name for item in record.promised if item.kind == "chart-value"}
+    known = {item.name for item in listing.promised_until("0.2.0") if item.kind == "chart-value"}
 
     def released(value, path):
         if not isinstance(value, dict):

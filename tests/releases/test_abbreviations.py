@@ -43,7 +43,7 @@ def meaning(command, start, flags):
 @pytest.mark.parametrize("release", [version for version in VERSIONS if version != "0.2.0"])
 def test_each_abbreviation_of_a_release_still_means_the_same_flag(release):
     today = flags_by_command(commands.commands(HERE.parents[1]))
-    released = flags_by_command(listing.read(HERE / release / "api.txt").promised)
+    released = flags_by_command(listing.promised_until(release))
     assert "--player" in released["kubectl-bluetooth claim"]
     changed = [
         f"{command} {start} meant {flag}"

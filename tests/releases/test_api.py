@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from inspect import signature
 from pathlib import Path
 
@@ -62,7 +63,29 @@ def test_all_that_a_release_offers_is_kept_except_what_its_listing_marks() -> No
     ],
 )
 def test_the_values_of_metric_labels_are_among_the_promises(label, value) -> None:
-    assert Item("label", label, value) in LISTINGS["0.3.0"].promised
+    assert Item("label", label, value) in listing.promised_until("0.3.0")
+
+
+def test_each_promise_is_listed_only_by_the_release_that_first_made_it() -> None:
+    counts = Counter(item for promised, _ in LISTINGS.values() for item in promised)
+    assert [item for item, count in counts.items() if count > 1] == []
+
+
+@pytest.mark.parametrize(
+    ("release", "names"),
+    [("beb849b", "a"), ("9ec6a35", "ab"), ("0.2.0", "abc"), ("0.9.0", "abc"), ("0.10.0", "abcd")],
+)
+def test_a_release_keeps_the_promises_of_all_earlier_releases(tmp_path, release, names) -> None:
+    files = {
+        "beb849b": "name\ta\n!name\tx",
+        "9ec6a35": "name\tb",
+        "0.2.0": "name\tc",
+        "0.10.0": "name\td",
+    }
+    for folder, text in files.items():
+        (tmp_path / folder).mkdir()
+        (tmp_path / folder / "api.txt").write_text(text)
+    assert listing.promised_until(release, tmp_path) == {Item("name", name) for name in names}
 
 
 def test_a_name_that_no_release_has_is_exported_and_documented_or_else_private() -> None:

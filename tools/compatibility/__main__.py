@@ -14,15 +14,14 @@ from tools import program
 from . import listing, python_names, samples
 from .offer import offer
 
-RELEASES = Path(__file__).parents[2] / "tests" / "releases"
-
 
 def record(repository: Path, folder: Path) -> None:
-    """Write the record of a release to `folder`: its API, its stored formats and its examples.
+    """Write the record of a release to `folder`: its new API, its formats and its examples.
 
     The packages that Python imports have to come from `repository`.
     """
     items = {*python_names.all_names(), *offer(repository)}
+    items -= listing.promised_until(folder.name, folder.parent)
     (folder / "data").mkdir(parents=True)
     samples.write(folder / "data")
     copy_examples(repository, folder / "examples")
@@ -45,7 +44,10 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="./dev nox -s record-release --", description=__doc__)
     version = bluetooth_operator.__version__
     parser.add_argument("name", nargs="?", default=version, help="default: %(default)s")
-    folder = RELEASES / parser.parse_args().name
+    name = parser.parse_args().name
+    if not re.fullmatch(r"\d+\.\d+\.\d+", name):
+        parser.error(f'"{name}" is not a version such as {version}')
+    folder = listing.RELEASES / name
     if folder.exists():
         print(f"{folder} exists, and a record is never written again.", file=sys.stderr)
         return 1

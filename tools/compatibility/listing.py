@@ -1,4 +1,7 @@
-"""Read and write a release's api.txt, which lists each thing that a program may rely on.
+"""Read and write the files api.txt, which list each thing that a program may rely on.
+
+The file of a release lists only what that release has added or changed. So a release offers the
+items of its own file and those of all earlier files.
 
 A line consists of a kind, a name and for some kinds a detail, separated by tabs. A leading `!`
 marks an exception: later releases cannot keep that thing, and packages/UPGRADING.md lists it.
@@ -10,7 +13,10 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import NamedTuple
 
+RELEASES = Path(__file__).parents[2] / "tests" / "releases"
 EXCEPTION = "!"
+# The folders of the first two releases are named by their commits.
+_EARLY_VERSIONS = {"beb849b": "0.0.0", "9ec6a35": "0.1.0"}
 
 
 class Item(NamedTuple):
@@ -25,7 +31,7 @@ class Item(NamedTuple):
 
 
 class Listing(NamedTuple):
-    """What a release offers: the items that have to be kept, and the exceptions."""
+    """The content of one api.txt: the items that have to be kept, and the exceptions."""
 
     promised: list[Item]
     exceptions: list[Item]
@@ -38,6 +44,20 @@ def read(path: Path) -> Listing:
         items = listing.exceptions if line.startswith(EXCEPTION) else listing.promised
         items.append(Item(*line.removeprefix(EXCEPTION).split("\t")))
     return listing
+
+
+def promised_until(release: str, releases: Path = RELEASES) -> set[Item]:
+    """Return what this release and all earlier ones have promised, according to their records.
+
+    Raises ValueError if `release` is not a version such as 0.5.0.
+    """
+    newest = _version(release)
+    files = (file for file in releases.glob("*/api.txt") if _version(file.parent.name) <= newest)
+    return {item for file in files for item in read(file).promised}
+
+
+def _version(release: str) -> tuple[int, ...]:
+    return tuple(map(int, _EARLY_VERSIONS.get(release, release).split(".")))
 
 
 def write(path: Path, items: Iterable[Item]) -> None:

@@ -28,4 +28,4 @@ __all__ = [
     "properties",
 ]
 
-__version__ = "0.5.0"
+__version__ = "0.6.0"

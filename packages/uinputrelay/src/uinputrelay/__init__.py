@@ -54,7 +54,7 @@ else:
 
 
 __path__.append(old_modules(__name__))
-__version__ = "0.5.0"
+__version__ = "0.6.0"
 
 __all__ = [
     "AbsInfo",

@@ -22,6 +22,7 @@ ROOT = Path(__file__).parents[1]
 USER = 1000
 _CLONE = "/home/user/clone"
 _CERTIFICATES = "/usr/local/share/ca-certificates/host.crt"
+_APT_CERTIFICATES = "/etc/apt/host.crt"
 
 
 @dataclass(frozen=True)
@@ -60,6 +61,10 @@ def system(suite: str, owner: int = 0) -> Iterator[System]:
         certificates = tree / _CERTIFICATES[1:]
         certificates.parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(mirrors.CA_BUNDLE, certificates)
+        shutil.copy(mirrors.apt_certificates(), tree / _APT_CERTIFICATES[1:])
+        setting = f'Acquire::https::CaInfo "{_APT_CERTIFICATES}";\n'
+        # apt reads this folder in the order of the names, and the last value of a setting counts.
+        (tree / "etc/apt/apt.conf.d/99z-certificates").write_text(setting)
         with (tree / "etc/passwd").open("a") as accounts:
             accounts.write(f"user:x:{USER}:{USER}::/home/user:/bin/sh\n")
         (tree / "etc/hosts").write_text("127.0.0.1 localhost\n::1 localhost\n")

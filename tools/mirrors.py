@@ -10,7 +10,9 @@ import os
 import re
 import subprocess
 from collections.abc import Iterator, Mapping
+from functools import cache
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 DEBIAN = "http://deb.debian.org/debian"
 
@@ -24,28 +26,79 @@ APT_SETTINGS = (
 )
 
 CA_BUNDLE = Path("/etc/ssl/certs/ca-certificates.crt")
+_APT_HELPER = "/usr/lib/apt/apt-helper"
+# A vendor's server that does not answer must not hold up a build for minutes.
+_IMPATIENT = ("-oAcquire::Retries=0", "-oAcquire::http::Timeout=10", "-oAcquire::https::Timeout=10")
 _PROXIES = ("http_proxy", "https_proxy", "no_proxy")
 
 
-def debian_mirror(apt: Path = Path("/etc/apt")) -> str:
+def debian_mirror() -> str:
     """Return the Debian mirror that apt uses here, or `DEBIAN` (on Ubuntu there is none)."""
-    return next(_archives(apt, "debian"), DEBIAN)
+    return _mirror("Debian") or DEBIAN
 
 
-def security_mirror(apt: Path = Path("/etc/apt")) -> str:
+def security_mirror() -> str:
     """Return the mirror of Debian's security updates that apt uses here, or Debian's own."""
-    return next(_archives(apt, "debian-security"), f"{DEBIAN}-security")
+    return _mirror("Debian-Security") or f"{DEBIAN}-security"
 
 
-def _archives(apt: Path, folder: str) -> Iterator[str]:
-    files = [apt / "sources.list", *sorted((apt / "sources.list.d").glob("*"))]
-    for file in files:
-        if file.suffix not in {".list", ".sources"} or not file.is_file():
-            continue
-        for line in file.read_text(errors="replace").splitlines():
-            match = re.match(r"(?:deb\s+(?:\[.*?\]\s+)?|URIs:\s*)(\S+)", line)
-            if match and re.fullmatch(rf"https?://.*/{folder}/?", match[1]):
-                yield match[1].rstrip("/")
+@cache
+def _mirror(label: str) -> str | None:
+    """Return the first of apt's sources that is an archive of Debian with this label.
+
+    The address and the suite of a source do not tell who publishes it: Yarn's repository is
+    ".../debian stable main". Only the archive's file Release does. apt knows that file after
+    `apt-get update`. Most container images delete these lists, and then the server is asked.
+    """
+    known = {(url, suite): publisher for url, suite, *publisher in _targets("ORIGIN", "LABEL")}
+    wanted = ["Debian", label]
+    for (url, _), publisher in known.items():
+        if publisher == wanted:
+            return url
+    for url, suite in _targets():
+        if (url, suite) not in known and _ask_publisher(url, suite) == wanted:
+            return url
+    return None
+
+
+def _targets(*release_fields: str) -> Iterator[list[str]]:
+    """Yield the URL, the suite and these fields of the file Release, for each web source of apt.
+
+    If `release_fields` are requested, apt lists only the sources whose package lists it has.
+    """
+    line = "\t".join(f"$({name})" for name in ("REPO_URI", "RELEASE", *release_fields))
+    options = [] if release_fields else ["--no-release-info"]
+    command = ["apt-get", "indextargets", f"--format={line}", *options]
+    listed = subprocess.run(command, capture_output=True, text=True, check=False).stdout
+    for target in dict.fromkeys(listed.splitlines()):
+        url, *fields = target.split("\t")
+        if url.startswith(("http://", "https://")):
+            yield [url.rstrip("/"), *fields]
+
+
+def _ask_publisher(url: str, suite: str) -> list[str]:
+    """Return the fields Origin and Label of an archive, or [] if it cannot be reached.
+
+    The signature is not checked here, because each build checks it before it uses the mirror.
+    """
+    with TemporaryDirectory() as folder:
+        release = Path(folder, "Release")
+        if download(f"{url}/dists/{suite}/Release", release, options=_IMPATIENT):
+            return []
+        text = release.read_text(errors="replace")
+    fields = dict(re.findall(r"^(Origin|Label): (.*)$", text, re.MULTILINE))
+    return [fields.get("Origin", ""), fields.get("Label", "")]
+
+
+def download(url: str, file: Path, sha256: str = "", options: tuple[str, ...] = ()) -> str:
+    """Download a file with apt's proxies, certificates and logins. `options` are options of apt.
+
+    Returns "" after a success, and otherwise apt's messages. A wrong checksum is a failure.
+    """
+    checksum = [f"SHA256:{sha256}"] if sha256 else []
+    command = [_APT_HELPER, *options, "download-file", url, str(file), *checksum]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    return f"cannot download {url}\n{done.stderr}" if done.returncode else ""
 
 
 def apt_options() -> list[str]:
@@ -56,6 +109,11 @@ def apt_options() -> list[str]:
         if value:
             options.append(f'{name} "{value}";')
     return options
+
+
+def apt_certificates() -> Path:
+    """Return the file with the certificates by which apt on this machine checks a mirror."""
+    return Path(_apt_value("Acquire::https::CaInfo") or CA_BUNDLE)
 
 
 def _apt_value(name: str) -> str:

@@ -18,6 +18,7 @@ from tools.images import base
 _HOME = "/root"
 _APT_SETTINGS = "/etc/apt/apt.conf.d/01autoremove"
 _CERTIFICATES = "certificates.crt"
+_APT_CERTIFICATES = "apt.crt"
 _SOURCE_LIST = "sources.list"
 # apt reads this machine's mirror from the list in /root instead of the image's.
 _SOURCES = (
@@ -45,13 +46,21 @@ def files(suite: str) -> Iterator[dict[str, Path]]:
     with TemporaryDirectory() as folder:
         apt = Path(folder, "apt.conf")
         home = Path(folder, "home")
-        apt.write_text("\n".join([*mirrors.apt_options(), *_SOURCES, ""]))
+        apt_settings = [*mirrors.apt_options(), *_SOURCES]
         settings = home / ".config/pip/pip.conf"
         settings.parent.mkdir(parents=True)
         (home / _SOURCE_LIST).write_text(_source_list(suite))
         settings.write_text(pip_configuration(mirrors.pip_environment()))
         if mirrors.CA_BUNDLE.exists():
             shutil.copy(mirrors.CA_BUNDLE, home / _CERTIFICATES)
+        # The base image has no certificates, so without these apt could not use a mirror with https.
+        if mirrors.apt_certificates().exists():
+            shutil.copy(mirrors.apt_certificates(), home / _APT_CERTIFICATES)
+            apt_settings.append(f'Acquire::https::CaInfo "{_HOME}/{_APT_CERTIFICATES}";')
+            # apt downloads as the user _apt, who has to reach the file whatever the umask is.
+            (home / _APT_CERTIFICATES).chmod(0o644)
+            home.chmod(0o755)
+        apt.write_text("\n".join([*apt_settings, ""]))
         yield {_APT_SETTINGS: apt, _HOME: home}
 
 

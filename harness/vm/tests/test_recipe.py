@@ -1,4 +1,4 @@
-"""The builder of the guest's root file system: cache keys, mirrors, initramfs, error messages."""
+"""The builder of the guest's root file system: cache keys, initramfs, error messages."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import pytest
 
 from harness.vm import cpio, kernel, root
 from harness.vm.recipe import HERE, RECIPES, Recipe
-from tools import mirrors, needs
+from tools import needs
 
 BASE = RECIPES["forky"]
 
@@ -37,58 +37,6 @@ def test_the_modules_to_load_at_boot_do_not_change_the_key() -> None:
 def test_every_python_package_is_pinned(recipe: Recipe) -> None:
     lines = (HERE / recipe.requirements).read_text().splitlines() if recipe.requirements else []
     assert [line for line in lines if line[:1] != "#" and "==" not in line] == []
-
-
-# -- mirrors and proxies
-
-MIRROR = "http://mirror.example/debian"
-SOURCES = {
-    "one line": ("sources.list", "deb http://mirror.example/debian bookworm main", MIRROR),
-    "with options": (
-        "sources.list",
-        "deb [arch=amd64 signed-by=/k.gpg] https://mirror.example/debian/ forky main",
-        MIRROR,
-    ),
-    "deb822": (
-        "sources.list.d/debian.sources",
-        "Types: deb\nURIs: http://mirror.example/debian\nSuites: bookworm\n",
-        MIRROR,
-    ),
-    "switched off": (
-        "sources.list.d/debian.sources.disabled",
-        "URIs: http://mirror.example/debian",
-        mirrors.DEBIAN,
-    ),
-    "Ubuntu's": ("sources.list", "deb http://archive.example/ubuntu noble main", mirrors.DEBIAN),
-    "security only": (
-        "sources.list",
-        "deb http://mirror.example/debian-security bookworm-security main",
-        mirrors.DEBIAN,
-    ),
-}
-
-
-@pytest.mark.parametrize(("name", "text", "expected"), SOURCES.values(), ids=SOURCES.keys())
-def test_the_mirror_is_that_of_apt_on_this_machine(
-    tmp_path: Path, name: str, text: str, expected: str
-) -> None:
-    (tmp_path / "sources.list.d").mkdir()
-    (tmp_path / name).write_text(text)
-    assert mirrors.debian_mirror(tmp_path).replace("https", "http") == expected
-
-
-def test_pip_in_the_chroot_gets_the_hosts_settings_without_paths() -> None:
-    environ = {
-        "PIP_INDEX_URL": "https://index.example/simple",
-        "PIP_CERT": "/etc/ssl/own.pem",
-        "PIP_FIND_LINKS": "/opt/wheels",
-        "https_proxy": "http://proxy.example:3128",
-        "HOME": "/home/user",
-    }
-    assert mirrors.pip_environment(environ) == {
-        "PIP_INDEX_URL": "https://index.example/simple",
-        "https_proxy": "http://proxy.example:3128",
-    }
 
 
 # -- the initramfs

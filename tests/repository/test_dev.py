@@ -123,6 +123,16 @@ def test_a_program_that_has_moved_elsewhere_gets_a_sentence(archive, packages, s
     assert list(apt.programs().iterdir()) == []
 
 
+def test_a_broken_repository_of_a_vendor_stops_nothing(archive, tmp_path, capsys):
+    archive({"some-tool": ["some-tool"]})
+    (tmp_path / "vendor").mkdir()
+    with (tmp_path / "sources.list").open("a") as sources:
+        sources.write(f"deb copy:{tmp_path}/vendor stable main\n")
+    apt.unpack([TOOL])
+    assert (apt.programs() / "some-tool").exists()
+    assert "going on despite this error of apt" in capsys.readouterr().err
+
+
 def test_a_program_in_the_path_counts_wherever_it_is_from(tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path))
     with pytest.raises(SystemExit, match="lacks some-tool; install them with its package manager"):

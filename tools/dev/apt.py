@@ -14,7 +14,7 @@ from tempfile import TemporaryDirectory
 from tools import cache, needs
 from tools.needs import Need
 
-from .steps import capture, fail, log, run
+from .steps import attempt, capture, fail, log, run
 
 _INSTALL = ("install", "--yes", "--no-install-recommends")
 
@@ -36,14 +36,24 @@ def install(wanted: Iterable[Need]) -> None:
     if prefix is None:
         names = " ".join(_known(need) or need.candidates[0] for need in missing)
         fail(f"packages are missing; run: sudo apt-get update && sudo apt-get install {names}")
-    run("updating the package lists", [*prefix, "apt-get", "update"])
+    _update([*prefix, "apt-get"])
     packages = [_package(need) for need in missing]
-    log(f"these Debian packages are missing and will be installed: {' '.join(packages)}")
-    command = [*prefix, "apt-get", *_INSTALL, *packages]
-    run("installing the packages, usually within a minute", command)
+    run(f"installing {' '.join(packages)}", [*prefix, "apt-get", *_INSTALL, *packages])
     for need, package in zip(missing, packages, strict=True):
         if not need.exists():
             fail(_has_moved(need, package))
+
+
+def _update(apt_get: Sequence[str]) -> None:
+    """Download the package lists, and print apt's errors without exiting.
+
+    `apt-get update` fails if any source fails, such as a vendor's repository whose key has expired.
+    It still updates the other sources, and `_package` exits if they lack what is needed.
+    """
+    done = attempt("updating the package lists", [*apt_get, "update"])
+    for line in done.stdout.splitlines():
+        if line.startswith("E: "):
+            log(f"going on despite this error of apt: {line.removeprefix('E: ')}")
 
 
 def programs() -> Path:
@@ -64,7 +74,7 @@ def unpack(wanted: Iterable[Need]) -> None:
         # With its own package lists, apt needs neither root nor an `apt-get update` by the user.
         Path(state, "partial").mkdir()
         options = [f"-oDir::State::lists={state}", f"-oDir::Cache={state}", "-oDebug::NoLocking=1"]
-        run("downloading the package lists", ["apt-get", *options, "update"])
+        _update(["apt-get", *options])
         for need in missing:
             _unpack(need, options)
 

@@ -26,19 +26,35 @@ def fail(text: str) -> NoReturn:
 
 
 def run(title: str, command: Sequence[str]) -> None:
-    """Run one step; print its duration, and its output only if it fails."""
-    log(f"{title} ...")
-    start = time.monotonic()
-    done = capture(command)
-    if done.returncode and _APT_LOCKED in done.stdout:
-        log("waiting until another program, such as unattended-upgrades, has finished with apt ...")
-    while done.returncode and _APT_LOCKED in done.stdout and time.monotonic() - start < _APT_WAIT:
-        time.sleep(2)
-        done = capture(command)
+    """Run one step; print one line with its duration, and its output only if it fails."""
+    done = attempt(title, command)
     if done.returncode:
         print(done.stdout, file=sys.stderr)
         fail(f"{title} failed: {' '.join(command)} exited with status {done.returncode}")
-    log(f"{title}: {time.monotonic() - start:.0f} s")
+
+
+def attempt(title: str, command: Sequence[str]) -> subprocess.CompletedProcess[str]:
+    """Run one step, print one line with its duration, and return its status and output."""
+    _continue_line(f"dev: {title} ... ")
+    start = time.monotonic()
+    try:
+        done = capture(command)
+        if _is_locked(done):
+            _continue_line("waiting until another program has finished with apt ... ")
+        while _is_locked(done) and time.monotonic() - start < _APT_WAIT:
+            time.sleep(2)
+            done = capture(command)
+    finally:
+        print(f"{time.monotonic() - start:.0f} s", file=sys.stderr, flush=True)
+    return done
+
+
+def _is_locked(done: subprocess.CompletedProcess[str]) -> bool:
+    return done.returncode != 0 and _APT_LOCKED in done.stdout
+
+
+def _continue_line(text: str) -> None:
+    print(text, end="", file=sys.stderr, flush=True)
 
 
 def capture(command: Sequence[str]) -> subprocess.CompletedProcess[str]:

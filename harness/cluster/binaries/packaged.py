@@ -43,7 +43,8 @@ def download_api_server(folder: Path, release: str) -> None:
 def _unpack_etcd(work: Path) -> None:
     """Download and unpack Debian's etcd package. Installing it would start a server."""
     download = "apt-get download etcd-server"
-    script = f"{download} || {{ apt-get update && {download}; }} && dpkg-deb --extract *.deb ."
+    # The update also fails if only a vendor's repository is broken, so its status is ignored.
+    script = f"{download} || {{ apt-get update; {download}; }} && dpkg-deb --extract *.deb ."
     done = subprocess.run(["sh", "-c", script], cwd=work, capture_output=True, text=True)
     if done.returncode:
         raise UnavailableError(f"cannot download the package etcd-server: {done.stderr.strip()}")

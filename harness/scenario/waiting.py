@@ -8,7 +8,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import TypeVar
 
-from draplugin.kube import Api, NotFound, Object, Resource
+from draplugin.kube import Api, NotFound, Object, Resource, Unavailable
 
 from harness import waiting
 from harness.waiting import StateTimeoutError, timed_out
@@ -80,8 +80,17 @@ async def until_objects(
     with suppress(TimeoutError):
         async with asyncio.timeout(seconds):
             while True:
-                with suppress(NotFound):  # the CRD does not exist, so no object does
+                try:
                     await watch()
+                except NotFound:
+                    pass  # The CRD does not exist, so no object does.
+                except Unavailable as error:
+                    # The first list of a new CRD starts its watch cache. Until that is ready, the
+                    # server answers 429 and says when to ask again (apiserver, storage/cacher).
+                    if error.retry_after is None:
+                        raise
+                    await asyncio.sleep(error.retry_after)
+                    continue
                 if accept([*objects.values()]):
                     return [*objects.values()]
                 await asyncio.sleep(POLL)

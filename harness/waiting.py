@@ -20,6 +20,7 @@ Value = TypeVar("Value")
 # The default timeout only serves to end tests that hang. On the host it expires before pytest's
 # timeout, whose message could not name the observed state.
 _SECONDS = 60.0 if IN_GUEST else 30.0
+_LONGEST_PAUSE = 0.5
 
 
 class StateTimeoutError(AssertionError):
@@ -40,11 +41,14 @@ def wait_until(
     interval: float = 0.05,
     error: Callable[[str], BaseException] = StateTimeoutError,
 ) -> Value:
-    end = time.monotonic() + seconds
+    start = time.monotonic()
     while not accept(value := look()):
-        if time.monotonic() >= end:
+        waited = time.monotonic() - start
+        if waited >= seconds:
             raise error(timed_out(expected, seconds, value))
-        time.sleep(interval)
+        # Each look costs processor time, so a long wait looks less often. That prolongs the wait
+        # by at most a twentieth.
+        time.sleep(max(interval, min(waited / 20, _LONGEST_PAUSE)))
     return value
 
 

@@ -55,6 +55,8 @@ class ApiClient:
         if token is not None:
             self._settings.cert_file = self._settings.key_file = None
             self._headers["Authorization"] = f"Bearer {token}"
+        # This client keeps its connection open, because a TLS handshake costs more than a request.
+        self._api = client.ApiClient(self._settings)
 
     def as_account(self, namespace: str, name: str, pod: Object | None = None) -> ApiClient:
         """Return a client with a new token of a service account, bound to `pod` if given."""
@@ -76,13 +78,10 @@ class ApiClient:
         headers: Mapping[str, str] | None = None,
     ) -> Response:
         """Send one request and return the response."""
-        from kubernetes import client
-
         url = self.server + path
         headers = self._headers | dict(headers or {})
-        with client.ApiClient(self._settings) as api:
-            response = api.call_api(method, url, headers, body, _request_timeout=_REQUEST_TIMEOUT)
-            return Response(response.status, json.loads(response.read()))
+        response = self._api.call_api(method, url, headers, body, _request_timeout=_REQUEST_TIMEOUT)
+        return Response(response.status, json.loads(response.read()))  # type: ignore[no-untyped-call]
 
     def get(self, path: str) -> Object | None:
         """Return the object at the path, or None if it does not exist. Raises `OSError`."""

@@ -38,10 +38,13 @@ def key(*parts: bytes | str | Path) -> str:
 
 
 @contextmanager
-def lock(path: Path) -> Iterator[None]:
-    """Hold an exclusive lock on a file during the block. It also ends if the process dies."""
+def lock(path: Path, *, shared: bool = False) -> Iterator[None]:
+    """Hold a lock on a file during the block. It also ends if the process dies.
+
+    Several holders can have a `shared` lock at the same time, but not together with an exclusive one.
+    """
     with path.open("a") as handle:
-        fcntl.flock(handle, fcntl.LOCK_EX)
+        fcntl.flock(handle, fcntl.LOCK_SH if shared else fcntl.LOCK_EX)
         yield
 
 

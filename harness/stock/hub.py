@@ -30,9 +30,8 @@ def running() -> Iterator[str]:
 
 def _fill(storage: Path) -> None:
     buildah.check_host()
-    with cache.lock(cache.home() / f".buildah-{buildah.NATIVE}.lock"):
-        for suite in _SUITES:
-            base.provide(suite)
+    for suite in _SUITES:
+        base.provide(suite)
     with registry.running(storage) as address:
         for suite in _SUITES:
             _push(_debian(suite), ["bash"], base.name(suite).replace("docker.io", address))

@@ -8,7 +8,7 @@ from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from tools import mirrors
+from tools import cache, mirrors
 from tools.images import buildah
 from tools.progress import print_progress
 
@@ -46,6 +46,11 @@ def suite_of(recipe: Path) -> str:
 
 def provide(suite: str, architecture: str = buildah.NATIVE) -> None:
     """Make sure that buildah's storage for this architecture contains the base image."""
+    with cache.lock(cache.home() / f".base-{suite}-{architecture}.lock"):
+        _provide(suite, architecture)
+
+
+def _provide(suite: str, architecture: str) -> None:
     image = name(suite)
     if buildah.run("images", "--quiet", f"--filter=reference={image}", architecture=architecture):
         return

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import shutil
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from tools import cache
@@ -17,6 +18,8 @@ _RECIPES = "deploy/images"
 RECIPES = ROOT / _RECIPES
 # buildah keeps an image for each instruction; 200 of them are about 5 GB.
 _MOST_CACHED = 200
+# The stages that are the same in several Containerfiles.
+_SHARED_STAGES = ("base", "python")
 _VERSION = re.compile(r'^__version__ = "(.+)"', re.MULTILINE)
 
 
@@ -56,7 +59,8 @@ def archive(name: str, architecture: str = NATIVE) -> Path:
 
 def archives() -> list[Path]:
     """Return the OCI archive of each image, for this machine's architecture."""
-    return [archive(name) for name in names()]
+    with ThreadPoolExecutor() as pool:
+        return list(pool.map(archive, names()))
 
 
 def copy_for_users(name: str, architecture: str = NATIVE) -> Path:
@@ -107,22 +111,50 @@ def export(
     repository: Path = ROOT,
     tag: str = "",
 ) -> None:
-    """Build an image from the sources in `repository`, and write it to an OCI archive."""
+    """Build an image from the sources in `repository`, and write it to an OCI archive.
+
+    Several threads or processes can call this at the same time.
+    """
     buildah.check_host(architecture)
-    with cache.lock(cache.home() / f".buildah-{architecture}.lock"):
+    _delete_old_layers(architecture)
+    with cache.lock(_layers_lock(architecture), shared=True):
         print_progress(f"building the image {name} for {architecture}")
+        _build_shared_stages(name, architecture, repository)
         identifier = image(name, architecture, repository=repository, tag=tag)
         target = f"oci-archive:{result}:{reference(name, tag)}"
         buildah.run("push", "--quiet", identifier, target, architecture=architecture)
         print_progress(f"the image {name} has {result.stat().st_size / 1e6:.1f} MB")
-        _delete_old_layers(architecture)
+
+
+def _build_shared_stages(name: str, architecture: str, repository: Path) -> None:
+    """Build the stages that an image shares with others, or wait for the build that has begun.
+
+    Otherwise each of the images that are built at the same time would build these stages itself.
+    """
+    recipe = repository / _RECIPES / name / "Containerfile"
+    for stage in _SHARED_STAGES:
+        if re.search(f"^FROM .* AS {stage}$", recipe.read_text(), re.MULTILINE):
+            with cache.lock(cache.home() / f".stage-{stage}-{architecture}.lock"):
+                _build(recipe, repository, architecture, f"--target={stage}")
+
+
+def _layers_lock(architecture: str) -> Path:
+    """Return the lock file that keeps cached layers from being deleted during a build."""
+    return cache.home() / f".buildah-{architecture}.lock"
 
 
 def _delete_old_layers(architecture: str) -> None:
     """Delete the cached layers once there are many. The next build then takes minutes."""
-    cached = buildah.run("images", "--all", "--quiet", architecture=architecture).splitlines()
-    if len(cached) > _MOST_CACHED:
-        buildah.run("rmi", "--prune", "--force", architecture=architecture)
+
+    def are_too_many() -> bool:
+        cached = buildah.run("images", "--all", "--quiet", architecture=architecture)
+        return len(cached.splitlines()) > _MOST_CACHED
+
+    if are_too_many():
+        with cache.lock(_layers_lock(architecture)):
+            # Another build may have deleted them, and built new ones, while this one has waited.
+            if are_too_many():
+                buildah.run("rmi", "--prune", "--force", architecture=architecture)
 
 
 def image(
@@ -137,6 +169,10 @@ def image(
     The ID is a hash of the content and the settings.
     """
     recipe = repository / _RECIPES / name / "Containerfile"
+    return _build(recipe, repository, architecture, *options, f"--tag={reference(name, tag)}")
+
+
+def _build(recipe: Path, repository: Path, architecture: str, *options: str) -> str:
     suite = base.suite_of(recipe)
     base.provide(suite, architecture)
     with host.volumes(suite) as volumes:
@@ -151,7 +187,6 @@ def image(
             "--timestamp=0",
             *volumes,
             *options,
-            f"--tag={reference(name, tag)}",
             f"--file={recipe}",
             repository,
             architecture=architecture,

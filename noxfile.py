@@ -82,11 +82,15 @@ def shared_environment(session: nox.Session) -> dict[str, str]:
 
 
 def _install_shared(session: nox.Session) -> None:
-    session.run("uv", "venv", "--quiet", "--clear", f"--python={sys.executable}", SHARED)
+    session.log("Installing the Python packages")
+    venv = ("uv", "venv", "--quiet", "--clear", f"--python={sys.executable}")
+    session.run(*venv, SHARED, log=False)
     groups = [f"--group={name}" for name in PROJECT["dependency-groups"] if name not in SEPARATE]
     install = ("uv", "pip", "install", "--quiet", f"--python={SHARED}")
     editable = [f"--editable={folder}" for folder in (".", *FOLDERS)]
-    session.run(*install, "--refresh-package=uinputrelay", *groups, *editable, env=PINNED)
+    session.run(
+        *install, "--refresh-package=uinputrelay", *groups, *editable, env=PINNED, log=False
+    )
 
 
 def run(session: nox.Session, program: str, *arguments: str | Path, **variables: str) -> None:
@@ -227,6 +231,12 @@ def _run_marked(session: nox.Session, *markers: str, with_long: bool = False) ->
 def builds(session: nox.Session) -> None:
     """Build the root file system of the virtual machine, Kubernetes, and the container images."""
     run(session, "python", "-m", "harness.builds")
+
+
+@nox.session(name="builds-testing", venv_backend="none", tags=["builds"])
+def builds_testing(session: nox.Session) -> None:
+    """Run the builds with the guest from Debian testing, which the tiers full and long use."""
+    run(session, "python", "-m", "harness.builds", "--root=forky")
 
 
 @nox.session(venv_backend="none", default=False)
@@ -458,7 +468,7 @@ def bench(session: nox.Session) -> None:
         command = ("python", f"packages/uinputrelay/benchmarks/bench_{name}.py")
         # With icount the guest's CPU time does not depend on the host, but the elapsed time does:
         # bench_relay.py can need more than the 10 minutes after which a program is otherwise ended.
-        lab = ("python", "-m", "harness.vm", "run", "--timeout=3600")
+        lab = ("python", "-m", "harness.vm", "--root=forky", "run", "--timeout=3600")
         run(session, *lab, "--", *command, LAB_ACCEL="icount")
     run(session, "python", "packages/operator/benchmarks/memory.py")
     run(session, "pytest", "-qs", "--lab=require", "tests/contract/test_memory.py")

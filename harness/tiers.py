@@ -103,6 +103,12 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         items[:] = [item for item in items if tiers[item] in selected]
 
 
+def are_all_quick(items: Iterable[pytest.Item]) -> bool:
+    """Return whether all of these tests belong to the tier quick."""
+    shards = read_shards()
+    return all(_tier_of(item, shards) == QUICK for item in items)
+
+
 def _tier_of(item: pytest.Item, shards: Mapping[str, Shard]) -> str:
     # pytest lists the marker of a function first. It overrides the same marker of its module.
     markers = {marker.name: marker.args for marker in reversed([*item.iter_markers()])}

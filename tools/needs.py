@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+import platform
 import shutil
 import subprocess
 import sysconfig
@@ -113,6 +114,13 @@ def complaint(needs: Iterable[Need], command: str = "./dev setup") -> str:
     """
     names = ", ".join(need.name for need in missing(needs))
     return names and f"this machine lacks {names}; run: sudo {command}"
+
+
+def why_no_guest() -> str:
+    """Return why this processor cannot build the virtual machine, or "" if it can."""
+    if platform.machine() == "x86_64":
+        return ""
+    return f"the virtual machine needs an x86-64 processor, and this one is {platform.machine()}"
 
 
 @cache

@@ -15,7 +15,7 @@ from harness.cluster.binaries import build
 from harness.cluster.components import LOOPBACK
 from harness.stock import devices, files, hub, system, warm
 from harness.stock.node import StockNode
-from harness.vm import fastest, kernel, qemu, root
+from harness.vm import fastest, kernel, qemu, recipe, root
 from harness.vm.daemon import Daemon
 from harness.vm.disk import Disk
 from harness.vm.setpriv import END_WITH_PARENT
@@ -46,7 +46,8 @@ def boot(logs: Path, *, with_release: bool = False) -> Iterator[StockNode]:
     with ThreadPoolExecutor() as pool:
         kubernetes = pool.submit(build.binaries)
         debian = pool.submit(system.build)
-        lab = root.build().tree
+        # Like k3s, the guest from Debian testing has containerd 2.
+        lab = root.build(recipe.TESTING).tree
     with ExitStack() as stack:
         # A short path for the sockets, and not /tmp, which may keep the disks in memory.
         folder = Path(stack.enter_context(TemporaryDirectory(prefix="stock-", dir="/var/tmp")))

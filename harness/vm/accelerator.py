@@ -6,7 +6,7 @@ it to what `fastest.py` finds.
 
 The existence of /dev/kvm is not enough: in a nested virtual machine KVM may fail to open, hang, or
 stop at an instruction that it does not support. So KVM counts as working only after the guest's
-kernel has written its first output to the console.
+kernel has started its first program, which prints `STARTED`.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ import os
 from pathlib import Path
 
 from harness.vm import root
-from harness.vm.recipe import RECIPES
+from harness.vm.recipe import RECIPES, STABLE, TESTING
 
 VARIABLE = "LAB_ACCEL"
 KVM = "kvm"
@@ -24,6 +24,8 @@ UML = "uml"
 QEMU = "qemu"
 _VALUES = (QEMU, KVM, TCG, "icount", UML)
 
+# guest/init prints this line.
+STARTED = "lab: the kernel has started"
 # Under TCG the whole boot takes 9 s on a fast machine, so a slower KVM is of no use.
 FIRST_OUTPUT_SECONDS = 20
 # QEMU logs this when KVM has stopped the guest permanently (accel/kvm/kvm-all.c, seen in 7.2).
@@ -71,5 +73,5 @@ def for_qemu() -> str:
 def best(root_name: str) -> str:
     """Return "uml" or an accelerator of QEMU, for a guest with this root file system."""
     # A root that names an older kernel exists to test that kernel.
-    has_newest_kernel = (RECIPES[root_name].kernel_of or root_name) == "forky"
-    return UML if requested() == UML and has_newest_kernel else for_qemu()
+    has_usual_kernel = (RECIPES[root_name].kernel_of or root_name) in (STABLE, TESTING)
+    return UML if requested() == UML and has_usual_kernel else for_qemu()

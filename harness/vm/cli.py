@@ -15,7 +15,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from harness.vm import accelerator, fastest, machines, root
-from harness.vm.recipe import RECIPES
+from harness.vm.recipe import RECIPES, STABLE
 from tools.progress import print_progress
 
 
@@ -37,9 +37,9 @@ def _parser() -> argparse.ArgumentParser:
     )
     parser.add_argument(
         "--root",
-        default="forky",
+        default=STABLE,
         choices=sorted(RECIPES),
-        help="root file system of the guest, named after its Debian release (default: forky)",
+        help="root file system of the guest, named after its Debian release (default: %(default)s)",
     )
     commands = parser.add_subparsers(required=True, metavar="COMMAND")
     build = commands.add_parser(

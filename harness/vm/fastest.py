@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from harness.vm import accelerator, machines, root
+from harness.vm.recipe import TESTING
 from harness.waiting import StateTimeoutError
 
 
@@ -19,13 +20,14 @@ class Choice:
 def choose() -> Choice:
     """Return KVM if it works, otherwise User-Mode Linux if that works, otherwise QEMU's emulation.
 
+    The trial uses the guest of the slower tiers, which ask this question.
     Raises root.BuildError if the root file system, which they all need, cannot be built.
     """
-    root.build()
+    root.build(TESTING)
     if for_qemu() == accelerator.KVM:
         return Choice(accelerator.KVM)
     try:
-        with machines.boot(accel=accelerator.UML):
+        with machines.boot(root=TESTING, accel=accelerator.UML):
             return Choice(accelerator.UML)
     except (root.BuildError, machines.GuestDiedError, StateTimeoutError, OSError) as error:
         return Choice(accelerator.TCG, str(error))
@@ -35,6 +37,6 @@ def for_qemu() -> str:
     """Return the accelerator of QEMU that works on this machine."""
     if accelerator.for_qemu() == accelerator.KVM:
         # A boot finds out whether KVM works, and records a failure.
-        with machines.boot(accel=accelerator.KVM):
+        with machines.boot(root=TESTING, accel=accelerator.KVM):
             pass
     return accelerator.for_qemu()

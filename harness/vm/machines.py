@@ -27,7 +27,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from harness.vm import accelerator, console, cpio, preload, results, root
+from harness.vm import accelerator, console, cpio, preload, results, root, shipped
 from harness.vm.options import Boot, Options, Share
 from harness.vm.qemu import Qemu
 from harness.vm.uml import Uml
@@ -405,12 +405,15 @@ class Machine:
 
 
 def _boot_archive(rootfs: root.Root, work: Path) -> bytes:
-    """Return a cpio archive with /init and /lab: boot scripts, agent, libraries, module list."""
+    """Return a cpio archive with /init and /lab: the files that can change at each boot."""
     files = {"init": cpio.file((GUEST / "init").read_bytes(), 0o755)}
     for name in ("boot.sh", "agent.py"):
         files[f"lab/{name}"] = cpio.file((GUEST / name).read_bytes(), 0o755)
     for path in (preload.WITHOUT_FREE, preload.ONE_RADIO):
         files[path.lstrip("/")] = cpio.file(preload.compile_library(path, work))
+    if rootfs.recipe.has_shipped_bluez:
+        for path, content in shipped.programs().items():
+            files[f"lab/shipped/{path}"] = cpio.file(content, 0o755)
     files["lab/modules"] = cpio.file("\n".join(rootfs.recipe.modules).encode())
     return cpio.archive(files)
 

@@ -7,6 +7,7 @@ from pathlib import Path
 
 from harness.vm import root
 from harness.vm.disk import Disk
+from harness.vm.recipe import STABLE
 
 BOOT_SECONDS = 240.0
 # The agent sends a message every 3 s. On a busy TCG guest it has been half a minute late.
@@ -43,7 +44,7 @@ class Options:
     whatever `cpus` says.
     """
 
-    root: str = "forky"
+    root: str = STABLE
     memory: str = "4G"
     cpus: int = 2
     shares: tuple[Share, ...] = ()

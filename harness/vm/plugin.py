@@ -20,7 +20,7 @@ from harness import tiers
 from harness.vm import IN_GUEST, accelerator, guest_pytest, hooks, machines, reports, results, root
 from harness.vm.hooks import GuestPreparation
 from harness.vm.options import Options
-from harness.vm.recipe import RECIPES
+from harness.vm.recipe import RECIPES, STABLE, TESTING
 from tools.images import buildah
 from tools.progress import print_progress
 
@@ -53,7 +53,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         help="if this machine cannot run a guest: auto skips the tests, require fails them",
     )
     group.addoption(
-        "--lab-root", choices=sorted(RECIPES), default="forky", help="root file system of the guest"
+        "--lab-root",
+        choices=sorted(RECIPES),
+        help=f"root file system of the guest; the default is {STABLE} if all its tests belong to the tier quick, and otherwise {TESTING}",
     )
     group.addoption(
         "--qemu-tests",
@@ -236,7 +238,7 @@ class HostSession:
                 self._receiver.close()
 
     def _boot(self) -> None:
-        name = self._config.getoption("lab_root")
+        name = self._config.getoption("lab_root") or _default_root(self._items)
         tree = root.build(name).tree
         with ThreadPoolExecutor() as pool:
             files = [str(item.path) for item in self._items]
@@ -318,6 +320,14 @@ class HostSession:
         status = result.status if result else "no status"
         text = f"pytest in the guest ended with {status} before this test:\n{tail}"
         return _report(item, "failed", text)
+
+
+def _default_root(items: Sequence[pytest.Item]) -> str:
+    """Return the root file system in which `./dev` runs the tier of these tests.
+
+    So a single test that is run by its name gets the guest in which it has failed.
+    """
+    return STABLE if tiers.are_all_quick(items) else TESTING
 
 
 def _restore_tuples(data: dict[str, Any]) -> dict[str, Any]:

@@ -52,7 +52,7 @@ class Qemu:
         self._boot = boot
         (boot.work / "initrd").write_bytes(boot.rootfs.initramfs.read_bytes() + boot.scripts)
         self.process = self._start(accel)
-        if accel == "kvm" and not self._has_console_output():
+        if accel == "kvm" and not self._kernel_starts():
             print_progress("KVM cannot run the guest's kernel on this machine")
             accelerator.remember_failure()
             self.stop()
@@ -89,6 +89,8 @@ class Qemu:
     def _start(self, accel: str) -> subprocess.Popen[bytes]:
         boot = self._boot
         print_progress(f"booting {boot.rootfs.name} with {accel} (console: {boot.console_log})")
+        # The console of an earlier boot with the same folder for results must not count.
+        boot.console_log.write_text("")
         with boot.host_log.open("wb") as log:
             return subprocess.Popen(
                 [*setpriv.END_WITH_PARENT, *_command(boot, accel)],
@@ -97,12 +99,11 @@ class Qemu:
                 stderr=log,
             )
 
-    def _has_console_output(self) -> bool:
-        """Wait for the first output on the console. Returns False if none appears."""
+    def _kernel_starts(self) -> bool:
+        """Wait until the guest's kernel has started its first program, and return whether it has."""
 
-        def has_output() -> bool:
-            console = self._boot.console_log
-            return console.exists() and console.stat().st_size > 0
+        def has_started() -> bool:
+            return accelerator.STARTED in self._boot.console_log.read_text(errors="replace")
 
         def has_stopped() -> bool:
             log = self._boot.host_log.read_text(errors="replace")
@@ -110,9 +111,9 @@ class Qemu:
 
         with contextlib.suppress(StateTimeoutError):
             wait_until(
-                lambda: has_output() or has_stopped(), seconds=accelerator.FIRST_OUTPUT_SECONDS
+                lambda: has_started() or has_stopped(), seconds=accelerator.FIRST_OUTPUT_SECONDS
             )
-        return has_output()
+        return has_started()
 
 
 def _command(boot: Boot, accel: str) -> list[str]:

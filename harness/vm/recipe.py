@@ -7,7 +7,15 @@ import json
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 
+from harness.vm import btvirt
+
 HERE = Path(__file__).parent
+# The guest of `./dev demo` and `./dev test`. Debian 13 gets only corrections, so these commands
+# also work on a later day.
+STABLE = "trixie"
+# The guest of the slower tiers. It has the newest kernel and containerd 2, and shows the developers
+# when a change in Debian breaks something.
+TESTING = "forky"
 
 # Increase this when a change of the builder gives another root for the same recipe.
 FORMAT = 1
@@ -23,10 +31,16 @@ class Recipe:
     packages: tuple[str, ...]
     # The requirements file in this folder with the PyPI packages for /opt/venv, or "".
     requirements: str = ""
-    # Shell commands that run in the root after the installation, in order. They can use apt.
+    # Shell commands that run in the root after the installation, in order.
     steps: tuple[str, ...] = ()
-    # The kernel modules that the guest needs to mount its root. Dependencies are added.
-    initramfs: tuple[str, ...] = ("virtio_pci", "virtio_blk", "ext4", "overlay")
+    # The source from which btvirt is compiled: `btvirt.TESTED` or `btvirt.NEWEST`. With "", the
+    # root has only what its packages contain.
+    btvirt_source: str = ""
+    # Whether the programs from the product's image replace Debian's bluetoothd and btmon at boot.
+    has_shipped_bluez: bool = False
+    # The kernel modules that the guest needs to mount its root. Dependencies are added. Some
+    # kernels, such as 6.12, load ext4's checksum module on demand, so it is not a listed dependency.
+    initramfs: tuple[str, ...] = ("crc32c_generic", "virtio_pci", "virtio_blk", "ext4", "overlay")
     # The kernel modules to load at each boot, in this order.
     modules: tuple[str, ...] = ()
     # The name of the recipe whose kernel boots this root, or "" for the root's own kernel.
@@ -35,12 +49,14 @@ class Recipe:
     def key(self) -> str:
         """Return a hash of everything that determines the content of the root."""
         recipe = asdict(self)
-        # The modules are only read at boot and do not change the root.
-        del recipe["modules"]
+        # These fields are only read at boot and do not change the root.
+        del recipe["modules"], recipe["has_shipped_bluez"]
         facts = {"format": FORMAT, "recipe": recipe}
         digest = hashlib.sha256(json.dumps(facts, sort_keys=True).encode())
         if self.requirements:
             digest.update((HERE / self.requirements).read_bytes())
+        if self.btvirt_source:
+            digest.update(btvirt.fingerprint().encode())
         if self.kernel_of:
             digest.update(RECIPES[self.kernel_of].key().encode())
         return digest.hexdigest()[:16]
@@ -79,50 +95,21 @@ _PYTHON = ("python3-venv", "python3-dev", "gcc", "libc6-dev", "linux-libc-dev", 
 _DEVICES = ("uinput", "uhid", "evdev", "hci_vhci", "hidp", "hid_playstation", "rfcomm")
 _PODS = ("overlay", "bridge", "veth")
 
-# btvirt numbers the links of each radio from 1, and passes packets on with the sender's number, so
-# a radio can have only one link (BlueZ emulator/btdev.c: conn_new, send_acl). In this build the
-# number follows from the indexes of both radios, which are the third bytes of their addresses.
-_BTVIRT = """
-mkdir /tmp/bluez && cd /tmp/bluez
-sed 's/^deb /deb-src /' /etc/apt/sources.list >/etc/apt/sources.list.d/source.list
-apt-get update && apt-get source --download-only --tar-only bluez
-tar --extract --strip-components=1 --file bluez_*.orig.tar.*
-sed -i 's/conn_link(dev, remote, handle,/conn_link(dev, remote, 1 + (dev->bdaddr[2] ^ remote->bdaddr[2]),/' \
-    emulator/btdev.c
-grep -q 'bdaddr.2. ^' emulator/btdev.c
-bash -c 'gcc -O1 -w -I. -Ilib -D_GNU_SOURCE -DVERSION=\\"$(btvirt --version)\\" -o /usr/bin/btvirt \
-    emulator/{main,serial,server,vhci,btdev,bthost,smp,phy,le}.c lib/bluetooth/{bluetooth,hci,uuid,sdp}.c \
-    src/shared/{ad,util,queue,crypto,ecc,mainloop,mainloop-notify,io-mainloop,timeout-mainloop}.c'
-rm -r /tmp/bluez /etc/apt/sources.list.d/source.list /var/lib/apt/lists/*
-"""
-
-_FORKY = Recipe(
-    suite="forky",
-    packages=(
-        *_BASE,
-        *_HOST,
-        *_PYTHON,
-        *_MEDIA_BUS,
-        *_NODE,
-        *_ADVISED,
-        "bluez-test-tools",
-        "libudev1",
-    ),
+_STABLE = Recipe(
+    suite=STABLE,
+    packages=(*_BASE, *_HOST, *_PYTHON, *_MEDIA_BUS, *_NODE, *_ADVISED, "libudev1"),
     requirements="guest-requirements.txt",
-    steps=(_BTVIRT,),
+    btvirt_source=btvirt.TESTED,
+    has_shipped_bluez=True,
     modules=(*_DEVICES, *_PODS),
 )
+_TESTING = replace(_STABLE, suite=TESTING, btvirt_source=btvirt.NEWEST)
 
 RECIPES = {
-    "forky": replace(_FORKY, packages=(*_FORKY.packages, "linux-image-amd64")),
-    # The oldest supported kernel. Its ext4 loads the checksum module only on demand, so the
-    # initramfs has to name that module.
-    "linux-5.10": replace(
-        _FORKY,
-        kernel_of="bullseye",
-        packages=(*_FORKY.packages, "mount"),
-        initramfs=("crc32c_generic", *_FORKY.initramfs),
-    ),
+    STABLE: replace(_STABLE, packages=(*_STABLE.packages, "linux-image-amd64")),
+    TESTING: replace(_TESTING, packages=(*_TESTING.packages, "linux-image-amd64")),
+    # The oldest supported kernel.
+    "linux-5.10": replace(_TESTING, kernel_of="bullseye", packages=(*_TESTING.packages, "mount")),
     # This recipe only provides the kernel for "linux-5.10". Debian bullseye does not merge /usr.
     "bullseye": Recipe(
         suite="bullseye",
@@ -135,6 +122,6 @@ RECIPES = {
         packages=(*_BASE, *_HOST, *_PYTHON, "bluez-test-tools", "libudev1"),
         requirements="guest-requirements-bookworm.txt",
         modules=_DEVICES,
-        kernel_of="forky",
+        kernel_of=TESTING,
     ),
 }

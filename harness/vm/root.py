@@ -19,8 +19,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import IO
 
-from harness.vm import kernel
-from harness.vm.recipe import HERE, RECIPES, Recipe
+from harness.vm import btvirt, kernel
+from harness.vm.recipe import HERE, RECIPES, STABLE, Recipe
 from tools import mirrors, needs
 from tools.progress import print_progress
 
@@ -64,13 +64,13 @@ def cache() -> Path:
     return Path(base) / "bluetooth.liken.sh"
 
 
-def build(name: str = "forky") -> Root:
+def build(name: str = STABLE) -> Root:
     """Return the root file system with that recipe; build it if it is not cached.
 
     Raises BuildError with the failed step, the end of the log, and the path of the log.
     """
     recipe = RECIPES[name]
-    root = Root(name, recipe, cache() / f"root-{recipe.key()}")
+    root = Root(name, recipe, cache() / f"root-{name}-{recipe.key()}")
     if root.path.exists() and needs.QEMU.exists():
         return root
     if recipe.kernel_of:
@@ -141,7 +141,7 @@ def _failure(work: Root, title: str, error: Exception) -> BuildError:
 # Message in a build log -> what the user can do.
 _HINTS = {
     "NO_PUBKEY": "hint: install a newer debian-archive-keyring on this machine;"
-    " version 2023.3 has the keys of bookworm, which sign forky",
+    " version 2023.3 has the keys of bookworm, which also sign the later releases",
     "is expired": "hint: the mirror's release files are out of date. If that is intended, set"
     ' Acquire::Check-Valid-Until "false"; in the configuration of apt',
     "No space left": "hint: the build needs 3 GB in the cache folder",
@@ -149,6 +149,8 @@ _HINTS = {
 
 
 def _check_host() -> None:
+    if obstacle := needs.why_no_guest():
+        raise UnavailableError(obstacle)
     if complaint := needs.complaint(needs.MACHINE):
         raise UnavailableError(complaint)
     if os.geteuid() != 0:
@@ -213,7 +215,7 @@ def _python(work: Root, log: IO[str]) -> None:
 
 @contextmanager
 def _host_network_settings(tree: Path) -> Iterator[dict[str, str]]:
-    """Copy the host's resolver and certificates into the tree while pip or apt runs.
+    """Copy the host's resolver and certificates into the tree while pip runs.
 
     Yields the environment variables that name the certificates.
     """
@@ -234,11 +236,15 @@ def _host_network_settings(tree: Path) -> Iterator[dict[str, str]]:
         (tree / "tmp/requirements.txt").unlink(missing_ok=True)
 
 
+def _btvirt(work: Root, log: IO[str]) -> None:
+    if work.recipe.btvirt_source:
+        btvirt.unpack_source(work.recipe.btvirt_source, work.tree / btvirt.FOLDER, log)
+        _chroot(work, log, btvirt.COMPILE)
+
+
 def _steps(work: Root, log: IO[str]) -> None:
-    with _host_network_settings(work.tree):
-        for step in work.recipe.steps:
-            # This environment contains the proxy variables.
-            _chroot(work, log, step, mirrors.pip_environment())
+    for step in work.recipe.steps:
+        _chroot(work, log, step)
     # mmdebstrap leaves the host's apt settings in the tree, where they do not belong.
     (work.tree / "etc/apt/apt.conf.d/99mmdebstrap").unlink(missing_ok=True)
 
@@ -275,6 +281,7 @@ def _image(work: Root, log: IO[str]) -> None:
 _STEPS = (
     ("Debian packages (about a minute on an idle machine)", _debian),
     ("Python packages (about half a minute)", _python),
+    ("the emulator of radios", _btvirt),
     ("last steps", _steps),
     ("kernel and initramfs", _kernel),
     ("disk image", _image),

@@ -15,12 +15,13 @@ from pathlib import Path
 from typing import IO
 
 from harness.vm import cpio, kernel, root
-from harness.vm.recipe import HERE, RECIPES
+from harness.vm.recipe import HERE, TESTING
 from tools import cache, mirrors, needs
 from tools.progress import Progress
 
 OPTIONS = HERE / "uml_kernel.config"
-_SUITE = RECIPES["forky"].suite
+# The kernel of Debian 13 cannot catch system calls with seccomp, which makes this kernel fast.
+_SUITE = TESTING
 # Seconds between two lines of progress.
 _INTERVAL = 30.0
 

@@ -1,18 +1,15 @@
 """The build of BlueZ on later days, with the real apt and signed archives of a tiny BlueZ."""
 
-import hashlib
 import os
 import re
 import shutil
 import subprocess
-import tempfile
-from pathlib import Path
 
 import pytest
 
+from harness.signed_archives import FAULT, PROGRAMS, archive, signing_keys
 from tools.images import build
 
-PROGRAMS = ("apt-get", "bzip2", "gcc", "gpg", "gpg-agent", "make")
 pytestmark = pytest.mark.skipif(
     not all(map(shutil.which, PROGRAMS)), reason=f"needs {', '.join(PROGRAMS)}"
 )
@@ -20,85 +17,22 @@ pytestmark = pytest.mark.skipif(
 SCRIPTS = build.RECIPES / "bluetooth-bluetoothd/bluez"
 TESTED = re.search("^TESTED_PACKAGE=(.*)", (SCRIPTS / "build").read_text(), re.MULTILINE)[1]
 TODAY = "2030-01-01"
-FAULT = "timeout_remove(dev->auth_retry_id); dev->auth_retry_id = 0; dev->auth_failures = 0; }"
-MAKEFILE = "src/builtin.h:\nsrc/bluetoothd monitor/btmon:\n\tgcc -o $@ main.c\n"
-
-
-def write(folder, files):
-    for name, text in files.items():
-        (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_text(text)
-        (folder / name).chmod(0o755)
-
-
-def gpg(keys, *arguments):
-    subprocess.run(["gpg", "--batch", "--quiet", f"--homedir={keys}", *arguments], check=True)
 
 
 @pytest.fixture(scope="module")
 def keys():
-    """A folder with the keys "debian" and "stranger". Its keyring.gpg contains only the first."""
-    # The user _apt reads the keyring, and cannot enter pytest's temporary folders.
-    with tempfile.TemporaryDirectory() as name:
-        folder = Path(name)
-        for owner in ("debian", "stranger"):
-            gpg(folder, "--passphrase=", "--quick-generate-key", owner, "ed25519")
-        gpg(folder, f"--output={folder}/keyring.gpg", "--export", "debian")
-        (folder / "keyring.gpg").chmod(0o644)
-        folder.chmod(0o755)
+    with signing_keys() as folder:
         yield folder
-        subprocess.run(["gpgconf", f"--homedir={folder}", "--kill", "gpg-agent"], check=True)
-
-
-def add_package(folder, version=TESTED, *, name="bluez-source", device=FAULT, code=""):
-    """Write source.deb, whose programs print the version, and return its entry for apt."""
-    source = {
-        "configure": "#!/bin/sh",
-        "Makefile": MAKEFILE,
-        "main.c": f'#include <stdio.h>\nint main(void) {{ puts("{version}"); {code} }}',
-        "src/adapter.c": "",
-        "src/device.c": device,
-        "src/bluetoothd": "Debian's program for amd64",
-        "monitor/btmon": "Debian's program for amd64",
-    }
-    control = (
-        f"Package: {name}\nSource: bluez\nVersion: {version}\nArchitecture: all\n"
-        "Maintainer: none\nDescription: none\n"
-    )
-    write(folder / "bluez", source)
-    tree = folder / "tree"
-    write(tree, {"DEBIAN/control": control, "usr/share/doc/bluez-source/copyright": "GPL"})
-    shutil.make_archive(tree / "usr/src/bluez", "bztar", folder, "bluez")
-    subprocess.run(
-        ["dpkg-deb", "--nocheck", "-Znone", "-b", tree, folder / "source.deb"], check=True
-    )
-    data = (folder / "source.deb").read_bytes()
-    digest = hashlib.sha256(data).hexdigest()
-    return f"{control}Filename: source.deb\nSize: {len(data)}\nSHA256: {digest}\n"
-
-
-def archive(folder, keys, *, signer="debian", expires=2999, is_altered=False, **package):
-    """Write a Debian archive with one package, and return its URL."""
-    index = add_package(folder, **package)
-    release = (
-        "Codename: forky\nComponents: main\nArchitectures: amd64 all\n"
-        f"Date: Thu, 01 Jan 2015 00:00:00 UTC\nValid-Until: Fri, 01 Jan {expires} 00:00:00 UTC\n"
-        f"SHA256:\n {hashlib.sha256(index.encode()).hexdigest()} {len(index)}"
-        " main/binary-all/Packages\n"
-    )
-    suite = folder / "dists/forky"
-    write(suite, {"main/binary-all/Packages": index, "Release": release})
-    gpg(keys, "-u", signer, f"--output={suite}/InRelease", "--clearsign", suite / "Release")
-    if is_altered:
-        add_package(folder, code="/* altered */", **package)
-    return f"copy:{folder}"
 
 
 @pytest.fixture
 def run_build(tmp_path, keys):
     def run(mirror, snapshot):
         # The machine's own settings could switch a check of apt off.
-        write(tmp_path, {"apt.conf": 'Dir::Etc::Parts "/dev/null"; Dir::Etc::Main "/dev/null";'})
+        (tmp_path / "apt.conf").write_text(
+            'Dir::Etc::Parts "/dev/null"; Dir::Etc::Main "/dev/null";'
+        )
+        snapshot = {"version": TESTED} | snapshot
         environment = {
             "PATH": os.environ["PATH"],
             "APT_CONFIG": str(tmp_path / "apt.conf"),
@@ -166,7 +100,7 @@ def test_the_tested_bluez_replaces_an_unusable_one_with_a_warning(run_build, tmp
 
 @pytest.mark.parametrize("snapshot", [{"signer": "stranger"}, {"version": "5.85-1"}], ids=str)
 def test_a_forged_or_older_snapshot_ends_the_build(run_build, tmp_path, snapshot):
-    done = run_build({"name": "other"}, snapshot)
+    done = run_build({"name": "other", "version": TESTED}, snapshot)
     assert done.returncode == 1
     assert "can reach both addresses" in done.stderr
     assert not (tmp_path / "image").exists()

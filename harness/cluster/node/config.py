@@ -21,22 +21,21 @@ PODS_CGROUP = "pods"
 
 
 def containerd() -> str:
-    """Return config.toml (version 3) for containerd 2.x.
+    """Return config.toml in version 2, which both containerd 1.7 and containerd 2 read.
 
     `harness.cluster.node.store` fills containerd's data folder.
     """
     folders = ", ".join(f'"{folder}"' for folder in CDI_FOLDERS)
     return f"""\
-version = 3
+version = 2
 [grpc]
   address = "{CONTAINERD_SOCKET}"
-[plugins."io.containerd.cri.v1.images".pinned_images]
-  sandbox = "{PAUSE}"
-[plugins."io.containerd.cri.v1.runtime"]
+[plugins."io.containerd.grpc.v1.cri"]
+  sandbox_image = "{PAUSE}"
   enable_cdi = true
   cdi_spec_dirs = [{folders}]
-  [plugins."io.containerd.cri.v1.runtime".cni]
-    bin_dirs = ["{CNI_PLUGINS}"]
+  [plugins."io.containerd.grpc.v1.cri".cni]
+    bin_dir = "{CNI_PLUGINS}"
 """
 
 

@@ -28,8 +28,7 @@ PAD_READER = "localhost/pad-reader:1"
 _PROGRAMS = Path(__file__).parent / "programs"
 _READER = _PROGRAMS / "pad_reader.py"
 _COLLECT = _PROGRAMS / "collect.py"
-_SITE_PACKAGES = "opt/venv/lib/python3.14/site-packages"
-_PYTHON = "usr/bin/python3.14"
+_PYTHON = "usr/bin/python3"
 _LOADER = "lib64/ld-linux-x86-64.so.2"
 _ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 
@@ -51,9 +50,15 @@ def build(tree: Path) -> Path:
     `tree` is an unpacked root of the lab with busybox-static, Python and evdev. The hash covers its
     package list, its evdev and the source files in this folder.
     """
-    evdev = sorted((tree / _SITE_PACKAGES / "evdev").glob("*.so"))
+    evdev = sorted((tree / _site_packages(tree) / "evdev").glob("*.so"))
     inputs = [tree / "var/lib/dpkg/status", *evdev, Path(__file__), _READER, _COLLECT]
     return cache.entry(f"images-{cache.key(*inputs)}", lambda folder: _make(tree, folder))
+
+
+def _site_packages(tree: Path) -> Path:
+    """Return the folder of the tree's Python packages, relative to the tree."""
+    (folder,) = tree.glob("opt/venv/lib/python3*/site-packages")
+    return folder.relative_to(tree)
 
 
 def _make(tree: Path, folder: Path) -> None:
@@ -96,8 +101,8 @@ def _reader(tree: Path, folder: Path) -> Image:
             f"usr/{_LOADER}": (tree / _LOADER).resolve(),
         },
         ["/usr/bin/python3", "-S", "-u", "/pad_reader.py"],
-        {**links, "usr/bin/python3": "python3.14", "lib64": "usr/lib64", "lib": "usr/lib"},
-        {"PYTHONPATH": f"/{_SITE_PACKAGES}"},
+        {**links, "lib64": "usr/lib64", "lib": "usr/lib"},
+        {"PYTHONPATH": f"/{_site_packages(tree)}"},
     )
 
 
@@ -108,7 +113,7 @@ def _collect(tree: Path, folder: Path) -> None:
     few megabytes, while the complete Python has dozens.
     """
     command: list[str | Path] = [*root.on_host(tree, "python3"), "-S", "-B", _COLLECT, tree, folder]
-    environment = {"PYTHONHOME": f"{tree}/usr", "PYTHONPATH": f"{tree}/{_SITE_PACKAGES}"}
+    environment = {"PYTHONHOME": f"{tree}/usr", "PYTHONPATH": f"{tree}/{_site_packages(tree)}"}
     subprocess.run(command, env=environment, check=True)
 
 

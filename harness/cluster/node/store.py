@@ -19,6 +19,7 @@ from harness.vm.disk import Disk
 from harness.vm.root import on_host
 from harness.waiting import wait_until
 from tools import cache
+from tools.progress import print_progress
 
 # The folder of containerd in the guest, which is the default one.
 FOLDER = "/var/lib/containerd"
@@ -44,6 +45,7 @@ def disk(tree: Path, archives: Sequence[Path]) -> Disk:
 
 
 def _make(tree: Path, archives: Sequence[Path], folder: Path) -> None:
+    print_progress("unpacking the images for the guest")
     content = folder / "content"
     root = content / FOLDER.removeprefix("/")
     root.mkdir(parents=True)
@@ -64,7 +66,7 @@ def containerd(tree: Path, root: Path) -> Iterator[str]:
         address = folder / "socket"
         log = folder / "log"
         (folder / "config.toml").write_text(
-            f'version = 3\nroot = "{root}"\nstate = "{folder}/state"\n'
+            f'version = 2\nroot = "{root}"\nstate = "{folder}/state"\n'
             f'disabled_plugins = {json.dumps(_UNNEEDED)}\n[grpc]\naddress = "{address}"\n'
         )
         command = [*on_host(tree, "containerd"), "--config", f"{folder}/config.toml"]

@@ -27,7 +27,7 @@ def test_kvm_comes_first_and_emulation_last_with_the_reason(
     kvm, uml_error, expected, monkeypatch, tmp_path
 ):
     @contextmanager
-    def boot(accel):
+    def boot(root, accel):
         if accel == "kvm" and kvm == "fails":
             accelerator.remember_failure()
         if accel == "uml" and uml_error:
@@ -37,7 +37,7 @@ def test_kvm_comes_first_and_emulation_last_with_the_reason(
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
     monkeypatch.delenv("LAB_ACCEL", raising=False)
     monkeypatch.setattr(accelerator.os, "access", lambda *_: kvm != "missing")
-    monkeypatch.setattr(root, "build", lambda: None)
+    monkeypatch.setattr(root, "build", lambda _name: None)
     monkeypatch.setattr(machines, "boot", boot)
     assert cli.main(["fastest", str(tmp_path / "answer")]) == 0
     accel, *remarks = (tmp_path / "answer").read_text().splitlines()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import platform
 import stat
+import subprocess
 import sys
 import time
 from pathlib import Path
@@ -33,3 +34,12 @@ def test_changes_of_the_repository_stay_in_the_guest() -> None:
 def test_the_guest_has_the_time_of_the_host() -> None:
     newest = max(path.stat().st_mtime for path in Path("/results").rglob("*"))
     assert abs(time.time() - newest) < 600
+
+
+@pytest.mark.quick
+def test_the_guest_runs_the_bluetoothd_of_the_products_image() -> None:
+    if platform.freedesktop_os_release()["VERSION_CODENAME"] == "bookworm":
+        pytest.skip("this root file system exists to test the bluetoothd of Debian 12")
+    for program in ("usr/libexec/bluetooth/bluetoothd", "usr/bin/btmon"):
+        assert Path("/", program).read_bytes() == Path("/lab/shipped", program).read_bytes()
+        subprocess.run([f"/{program}", "--version"], check=True)

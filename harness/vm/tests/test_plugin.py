@@ -193,6 +193,13 @@ def test_the_option_lab_root_selects_the_root_file_system(
 
 
 @pytest.mark.timeout(60)
+def test_the_tests_of_the_tier_quick_get_the_guest_from_debian_13(run: pytest.Pytester) -> None:
+    run.makepyfile("import pytest\n@pytest.mark.lab\n@pytest.mark.quick\ndef test_it(): ...")
+    run.runpytest_subprocess("-omarkers=lab\nquick").assert_outcomes(passed=1)
+    assert (run.path / "booted").read_text() == "trixie"
+
+
+@pytest.mark.timeout(60)
 @pytest.mark.parametrize("late", ["", "1"], ids=["reports at once", "reports after the death"])
 def test_if_the_guest_dies_the_running_test_fails_and_the_others_are_skipped(
     run: pytest.Pytester, monkeypatch: pytest.MonkeyPatch, late: str

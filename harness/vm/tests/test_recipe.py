@@ -9,15 +9,17 @@ from typing import IO
 import pytest
 
 from harness.vm import cpio, kernel, root
-from harness.vm.recipe import HERE, RECIPES, Recipe
+from harness.vm.options import Options
+from harness.vm.recipe import HERE, RECIPES, STABLE, TESTING, Recipe
 from tools import needs
 
-BASE = RECIPES["forky"]
+BASE = RECIPES[STABLE]
 
 CHANGES = {
     "a package": replace(BASE, packages=(*BASE.packages, "strace")),
-    "the release": replace(BASE, suite="trixie"),
+    "the release": replace(BASE, suite=TESTING),
     "a step": replace(BASE, steps=("true",)),
+    "another btvirt": replace(BASE, btvirt_source="newest"),
     "no Python packages": replace(BASE, requirements=""),
     "an initramfs module": replace(BASE, initramfs=("virtio_blk",)),
     "the kernel of another recipe": replace(BASE, kernel_of="forky"),
@@ -27,6 +29,11 @@ CHANGES = {
 @pytest.mark.parametrize("changed", CHANGES.values(), ids=CHANGES.keys())
 def test_a_recipe_with_other_content_has_another_key(changed: Recipe) -> None:
     assert changed.key() != BASE.key()
+
+
+def test_the_default_guest_takes_no_package_from_debian_testing() -> None:
+    recipe = RECIPES[Options().root]
+    assert (recipe.suite, recipe.kernel_of, recipe.btvirt_source) == ("trixie", "", "tested")
 
 
 def test_the_modules_to_load_at_boot_do_not_change_the_key() -> None:
@@ -112,7 +119,7 @@ def test_the_error_of_a_build_has_the_step_the_log_and_a_hint(
     with pytest.raises(root.BuildError) as caught:
         root.build()
     message = str(caught.value)
-    assert "cannot build the root file system forky; failed step: the step" in message
+    assert "cannot build the root file system trixie; failed step: the step" in message
     assert line in message
     assert hint in message
     assert Path(message.rpartition("complete log: ")[2]).read_text().strip() == line
@@ -132,5 +139,5 @@ def test_a_root_file_system_is_built_only_once(
     monkeypatch.setattr(needs.Need, "exists", lambda _need: True)
     monkeypatch.setattr(root, "_STEPS", (("the step", step),))
     assert root.build() == root.build()
-    assert built == ["forky"]
-    assert root.build().path == root.cache() / f"root-{BASE.key()}"
+    assert built == [STABLE]
+    assert root.build().path == root.cache() / f"root-trixie-{BASE.key()}"

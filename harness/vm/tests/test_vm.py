@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from harness.vm import accelerator, machines, qemu, root
+from harness.vm import accelerator, machines, qemu, root, shipped
 from harness.vm.recipe import RECIPES
 
 # Replaces QEMU: listens on the agent's socket and runs the script of the test.
@@ -50,18 +50,16 @@ def guest(
     (folder / "initramfs").write_bytes(b"")
     rootfs = root.Root("forky", RECIPES["forky"], folder)
     monkeypatch.setattr(root, "build", lambda _name: rootfs)
+    monkeypatch.setattr(shipped, "programs", dict)
     monkeypatch.setattr(accelerator, "best", lambda _root: "tcg" if under_kvm is None else "kvm")
     monkeypatch.setenv("XDG_CACHE_HOME", str(folder))
 
     def command(boot, accelerator: str) -> list[str]:
+        fake = [sys.executable, str(program), f"{boot.work}/agent", str(boot.console_log)]
         if accelerator == "kvm":
-            return ["sh", "-c", under_kvm or "exit 1"]
-        return [
-            sys.executable,
-            str(program),
-            f"{boot.work}/agent",
-            str(boot.console_log),
-        ]
+            # The script gets the console as $0, and the command of the fake guest as "$@".
+            return ["sh", "-c", under_kvm or "exit 1", str(boot.console_log), *fake]
+        return fake
 
     monkeypatch.setattr(qemu, "_command", command)
     with machines.boot(results=folder / "results", **options) as machine:
@@ -74,15 +72,29 @@ def guest(
         "exit 1",
         "echo 'KVM internal error. Suberror: 1' >&2; exec sleep 600",
         pytest.param("exec sleep 600", id="no output"),
+        pytest.param('echo "[0.1] a warning" >"$0"; exec sleep 600', id="a warning and a hang"),
     ],
 )
 def test_the_guest_is_booted_with_tcg_if_kvm_does_not_work(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, program: str
 ) -> None:
     monkeypatch.setattr(accelerator, "FIRST_OUTPUT_SECONDS", 0.5)
+    (tmp_path / "results/vm").mkdir(parents=True)
+    (tmp_path / "results/vm/console.log").write_text(f"an earlier boot\n{accelerator.STARTED}\n")
     with guest(monkeypatch, tmp_path, "finish()", under_kvm=program) as machine:
         assert machine.run(["program"]).status == 0
         assert accelerator.kvm_failed()
+
+
+def test_a_kernel_that_boots_without_any_message_counts_as_working_kvm(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    lines = (machines.GUEST / "init").read_text().splitlines()
+    first_command = next(line for line in lines if not line.startswith("#"))
+    quiet_boot = f'{first_command} >"$0"; exec "$@"'
+    with guest(monkeypatch, tmp_path, "finish()", under_kvm=quiet_boot) as machine:
+        assert machine.run(["program"]).status == 0
+        assert not accelerator.kvm_failed()
 
 
 def test_kvm_is_tried_again_after_a_reboot_of_the_host(

@@ -8,6 +8,7 @@ and installs the product with kubectl. Then it tells the story of `demo.commands
 from __future__ import annotations
 
 import argparse
+import os
 import sys
 import threading
 import time
@@ -32,6 +33,7 @@ from harness.cluster.plugin import prepare_guest
 from harness.cluster.processes import ComponentDiedError
 from harness.vm import guest_pytest, machines, results, root
 from tools import program
+from tools.dev.lab import NO_COMPILE
 
 ERRORS = (
     *builds.ERRORS,
@@ -83,12 +85,13 @@ def main() -> int:
 
 def play(options: argparse.Namespace, folder: Path) -> int:
     """Start the cluster and tell the story. The control plane starts while the machine boots."""
-    binaries = builds.for_node(build.soonest_binaries)
+    os.environ[NO_COMPILE] = "1"
+    builds.for_node()
     steps = StepPrinter(time.time())
     tree = root.build().tree
     namespace = NAMESPACE if options.objects else "default"
     # The steps show the progress, and `Watch` reports a component that has ended.
-    cluster = controlplane.create(binaries=binaries, log=lambda _: None)
+    cluster = controlplane.create(binaries=build.binaries(), log=lambda _: None)
     with ThreadPoolExecutor() as pool, cluster:
         installation = pool.submit(_install, cluster, steps, options.objects)
         compilation = pool.submit(guest_pytest.compile_repository, tree)

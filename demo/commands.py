@@ -74,11 +74,16 @@ class Story:
     def _sleep_and_press(self) -> None:
         pod = self._pod()
         known_lines = len(self._log())
-        self._steps.step(
-            "The controller sleeps and reconnects, and the same pod reads the next press"
-        )
-        for step in (Cue.SLEEP, Cue.WAKE, Cue.PRESS):
-            self._cue(step)
+        self._steps.step("The controller goes to sleep, and the pod keeps running")
+        self._cue(Cue.SLEEP)
+        # The guest has waited for the ResourceSlice, but the list shows the Peripheral.
+        self._cluster.kubectl("wait", "peripherals", "--all", "--for=condition=Connected=false")
+        with self._typed("kubectl bluetooth list") as terminal:
+            terminal.expect(self._name)
+        self._steps.step("The controller reconnects, and the same pod reads the next press")
+        self._cue(Cue.WAKE)
+        self._cue(Cue.PRESS)
+        self._steps.note("$ kubectl logs deployment/game")
         self._steps.note("\n".join(self._log()[known_lines:]))
         if self._pod() != pod:
             raise DemoError("the game was restarted while its controller slept")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import sys
 import threading
 import time
@@ -9,6 +10,9 @@ from types import TracebackType
 from typing import Protocol, Self
 
 _INTERVAL = 5.0
+# Seconds between two status lines, in a log and on a terminal.
+_LOG_INTERVAL = 60.0
+_TERMINAL_INTERVAL = 2.0
 _start = time.monotonic()
 
 
@@ -47,6 +51,34 @@ def time_left(begin: float, done: float, total: float) -> str:
     return (
         f", about {seconds / 60:.0f} min left" if seconds > 90 else f", about {seconds:.0f} s left"
     )
+
+
+class StatusLine:
+    """A line on stderr that says what is still running.
+
+    On a terminal, each line replaces the previous one. `interval` is the time in seconds that the
+    caller should leave between two lines.
+    """
+
+    _ERASE = "\r\x1b[K"
+
+    def __init__(self) -> None:
+        self._is_terminal = sys.stderr.isatty() and os.environ.get("TERM") != "dumb"
+        self.interval = _TERMINAL_INTERVAL if self._is_terminal else _LOG_INTERVAL
+
+    def show(self, text: str) -> None:
+        """Print the line."""
+        if not self._is_terminal:
+            to_stderr(text)
+            return
+        # A line that wraps could not be replaced. A terminal without a size reports 0 columns.
+        columns = os.get_terminal_size(sys.stderr.fileno()).columns or 80
+        print(self._ERASE + text[: columns - 1], end="", file=sys.stderr, flush=True)
+
+    def erase(self) -> None:
+        """Remove the line from a terminal, so that other output can follow."""
+        if self._is_terminal:
+            print(self._ERASE, end="", file=sys.stderr, flush=True)
 
 
 class Progress:

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from tools import progress
 from tools.dev import jobs, logs, plan
 
 ROOT = Path(__file__).parents[2]
@@ -73,10 +74,10 @@ def test_a_job_that_takes_long_shows_its_progress(tmp_path, monkeypatch):
         if "units: 42 %" in line and line not in lines:
             lines.append(line)
             (tmp_path / "pipe").write_text("")
-            monkeypatch.setattr(jobs, "log", lambda _: None)
+            monkeypatch.setattr(progress, "to_stderr", lambda _: None)
 
-    monkeypatch.setattr(jobs, "_INTERVAL", 0.01)
-    monkeypatch.setattr(jobs, "log", log)
+    monkeypatch.setattr(progress, "_LOG_INTERVAL", 0.01)
+    monkeypatch.setattr(progress, "to_stderr", log)
     script = f"echo '{SESSION}.... [ 42%]'; cat {tmp_path}/pipe"
     assert jobs.run_stages(Path("/bin/sh"), [plan.Stage({"units": ["-c", script]})]) == []
     assert len(lines) == 1

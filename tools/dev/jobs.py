@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import os
 import subprocess
-import sys
 import time
 from collections.abc import Collection
 from concurrent.futures import ThreadPoolExecutor, as_completed
@@ -12,16 +10,11 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from tools.progress import elapsed
+from tools.progress import StatusLine, elapsed
 
 from . import logs, passes
 from .plan import Stage
 from .steps import log
-
-# Seconds between two lines of progress. On a terminal, each line replaces the previous one.
-_INTERVAL = 60.0
-_TERMINAL_INTERVAL = 2.0
-_ERASE_LINE = "\r\x1b[K"
 
 
 @dataclass
@@ -89,41 +82,30 @@ def run_stages(
 def _run_stage(jobs: list[_Job], at_once: int, began: float) -> None:
     """Run the jobs, and print each result as soon as it is known."""
     pool = ThreadPoolExecutor(at_once)
+    status = StatusLine()
     try:
         waiting = {pool.submit(job.run) for job in jobs}
         while waiting:
             with suppress(TimeoutError):
-                interval = _TERMINAL_INTERVAL if _is_terminal() else _INTERVAL
-                for future in as_completed(waiting, interval):
+                for future in as_completed(waiting, status.interval):
                     waiting.remove(future)
+                    status.erase()
                     _print_result(future.result())
-            _print_progress(jobs, time.monotonic() - began)
+            _print_progress(status, jobs, time.monotonic() - began)
     finally:
         # After Ctrl-C, the jobs that still wait must not start.
         pool.shutdown(cancel_futures=True)
 
 
-def _is_terminal() -> bool:
-    return sys.stderr.isatty() and os.environ.get("TERM") != "dumb"
-
-
-def _print_progress(jobs: list[_Job], seconds: float) -> None:
+def _print_progress(status: StatusLine, jobs: list[_Job], seconds: float) -> None:
     running = [job for job in jobs if job.is_running and job.file]
     if not running:
         return
     parts = "; ".join(f"{job.label}: {logs.progress(job.output())}" for job in running)
-    text = f"[{elapsed(seconds)}] {parts}"
-    if _is_terminal():
-        # A line that wraps could not be replaced. A terminal without a size reports 0 columns.
-        columns = os.get_terminal_size(sys.stderr.fileno()).columns or 80
-        print(_ERASE_LINE + f"dev: {text}"[: columns - 1], end="", file=sys.stderr, flush=True)
-    else:
-        log(text)
+    status.show(f"dev: [{elapsed(seconds)}] {parts}")
 
 
 def _print_result(job: _Job) -> None:
-    if _is_terminal():
-        print(_ERASE_LINE, end="", file=sys.stderr, flush=True)
     if job.file and not job.passed:
         print(logs.failure(job.output()), flush=True)
     result = f"{job.label:16} {'passed' if job.passed else 'FAILED'} {elapsed(job.seconds):>6}"

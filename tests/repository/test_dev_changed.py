@@ -1,12 +1,13 @@
 """Which shards `./dev test changed` chooses for a change, and what it says about its choice."""
 
+import re
 import sys
 from fnmatch import fnmatchcase
 
 import pytest
 
 from tools.dev import changed, git, main, passes, plan, subjects
-from tools.dev.shards import shards
+from tools.dev.shards import groups, parts, shards
 
 OPERATOR = "packages/operator/src/bluetooth_operator"
 CEL = "packages/draplugin/src/draplugin/cel/parser.py"
@@ -36,8 +37,8 @@ def test_each_pattern_decides_the_subject_of_a_file(files):
 
 
 def test_shards_prove_known_subjects_and_only_these_subjects_have_no_shard():
-    proved = {subject for shard in shards().values() for subject in shard.proves}
-    without_shard = {"tests", "manual", "tools for other drivers", "development tools"}
+    proved = {subject for shard in groups().values() for subject in shard.proves}
+    without_shard = {"tests", "manual", "development tools"}
     assert proved == subjects.patterns().keys() - without_shard
 
 
@@ -49,7 +50,13 @@ def test_shards_prove_known_subjects_and_only_these_subjects_have_no_shard():
         (f"{OPERATOR}/plan/claims/resource_slice.py", "web", "claims"),
         (f"{OPERATOR}/observe/hci.py", "faults", "radios and pairing"),
         ("packages/uinputrelay/src/uinputrelay/forwarding/forward.c", "reconnects", "relay"),
+        ("packages/uinputrelay/src/uinputrelay/forwarding/forward.c", "relay-lab", "relay"),
+        ("packages/uinputrelay/src/uinputrelay/forwarding/forward.c", "only-qemu", "relay"),
+        ("packages/uinputrelay/tests/lab/devices.py", "relay-lab", "its own tests"),
+        ("packages/bluezclient/src/bluezclient/model.py", "bluetooth-lab", "radios and pairing"),
         ("deploy/installer/node.sh", "stock-node", "installer"),
+        ("deploy/installer/node.sh", "installer", "installer"),
+        ("deploy/install.yaml", "installer", "manifests"),
         ("deploy/images/bluetooth-bluetoothd/bluez/build", "faults", "images"),
         ("tests/contract/test_use_with_helm.py", "evening", "its own tests"),
         # The tests of this shard import that file.
@@ -58,6 +65,30 @@ def test_shards_prove_known_subjects_and_only_these_subjects_have_no_shard():
 )
 def test_a_file_affects_the_shards_that_can_show_its_faults(path, shard, reason):
     assert subjects.affected_shards(path)[shard] == reason
+
+
+def test_each_file_with_tests_of_the_tier_full_belongs_to_a_part_that_imports_it(files):
+    lost = []
+    for path in (path for path in files if fnmatchcase(path, "*/test_*.py")):
+        text = (git.ROOT / path).read_text()
+        statements = re.findall(r"^(?:@.*|pytestmark = (?:\[[^]]*|.*))", text, re.MULTILINE)
+        markers = set(re.findall(r"mark\.(\w+)", " ".join(statements)))
+        if markers & {"cluster", "images", "lab", "vm"} and not markers & {"long", "quick"}:
+            own_parts = subjects.affected_shards(path).keys() & parts().keys()
+            if not own_parts - {"only-qemu"} or ("qemu" in markers) > ("only-qemu" in own_parts):
+                lost.append(path)
+    assert lost == []
+
+
+def test_a_file_with_only_long_tests_chooses_no_part_of_the_tier_full():
+    assert subjects.affected_shards("tests/contract/test_restarts.py").keys().isdisjoint(parts())
+
+
+def test_a_part_runs_only_tests_of_the_tier_full_and_has_a_name_of_its_own():
+    (stage,) = plan.stages(plan.parse(["long", "image-content"]))
+    expected = "-s pytest -- --tier=full --files-with=images tests/images"
+    assert stage.jobs == {"image-content": expected.split()}
+    assert parts().keys().isdisjoint(shards())
 
 
 def write(path, text):
@@ -167,5 +198,5 @@ def test_the_command_runs_the_chosen_shards_as_whole_shards(commit, monkeypatch)
 )
 def test_the_estimate_knows_which_shards_run_side_by_side(names, uml, cores, expected, monkeypatch):
     twelve = {name: shard._replace(minutes=12) for name, shard in shards().items()}
-    monkeypatch.setattr(plan, "shards", lambda: twelve)
+    monkeypatch.setattr(plan, "groups", lambda: twelve)
     assert plan.minutes(names, uml=uml, cores=cores) == expected

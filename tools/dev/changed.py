@@ -1,4 +1,7 @@
-"""`./dev test changed`: choose the shards that a change can affect, and say why."""
+"""`./dev test changed`: choose the tests that a change can affect, and say why.
+
+It chooses among the shards and the parts of the tier full, and this module calls both shards.
+"""
 
 from __future__ import annotations
 
@@ -8,11 +11,11 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable
 
 from . import differences, git, lab, passes, plan, subjects
-from .shards import shards
+from .shards import groups
 from .steps import fail
 
-_DESCRIPTION = """Run the shards that prove the subjects of the changed files. A shard is left out if it
-has already passed on this machine with these files as they are now."""
+_DESCRIPTION = """Run the shards and the parts of the tier full that prove the subjects of the changed
+files. One that has already passed on this machine with these files as they are now is left out."""
 _COMMIT = """the last commit before the change; the default is where this branch has left its
 upstream branch, or HEAD if it has none"""
 
@@ -26,6 +29,8 @@ def shards_to_run(arguments: list[str]) -> list[str]:
     parser.add_argument("commit", metavar="COMMIT", nargs="?", help=_COMMIT)
     parser.add_argument("--dry-run", action="store_true", help="only say what would run")
     options = parser.parse_args(arguments)
+    if not git.is_clone():
+        fail(git.not_a_clone())
     base = _base(options.commit)
     paths = differences.since(base)
     if not paths:
@@ -67,7 +72,7 @@ def _print_files_without_shards(paths: list[str]) -> None:
 def _choose(affected: dict[str, dict[str, str]]) -> list[str]:
     """Print each affected shard with its reasons, and return those that have not passed yet."""
     chosen = []
-    for name in shards():
+    for name in groups():
         reasons: _Reasons = defaultdict(list)
         for path, names in affected.items():
             if name in names:
@@ -94,7 +99,7 @@ def _has_passed(shard: str, paths: Iterable[str]) -> bool:
 
 def _print_time(chosen: list[str]) -> None:
     if not chosen:
-        print('No shard has to run. "./dev test full" runs the tests that are in no shard.')
+        print('Nothing has to run beside "./dev test" and "./dev test ci".')
         return
     uml = os.environ.get(lab.ACCEL, lab.UML) == lab.UML
     minutes = plan.minutes(chosen, uml=uml, cores=len(os.sched_getaffinity(0)))

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from tools import cache, lock, needs
 
-from . import apt, changed, jobs, lab, passes, plan, seed
+from . import apt, changed, git, jobs, lab, obstacles, passes, plan, seed
 from .shards import shards
 from .steps import fail, log, run
 
@@ -21,7 +21,7 @@ _EXAMPLES = """examples:
   ./dev test ci                 the tests that CI runs after ./dev test
   ./dev test full               both, and all other tests that take less than a minute each
   ./dev test long [SHARD ...]   the remaining tests: restarts, updates, several nodes, arm64
-  ./dev test changed [COMMIT]   the shards that a change can affect; --dry-run only lists them
+  ./dev test changed [COMMIT]   the tests of full and long that a change can affect; --dry-run only lists them
   TEST_SEED=new ./dev test      with other random choices than the usual ones
   LAB_ACCEL=qemu ./dev test long SHARD   a shard on Debian's kernel, not under User-Mode Linux
   ./dev test -- -k window       only the tests with this word in their name, from any tier
@@ -45,6 +45,8 @@ def main() -> int:
     if command == "shards":
         _list_shards(as_json="--json" in options)
         return 0
+    if obstacle := obstacles.of_the_system():
+        fail(obstacle)
     if command == "test" and options[:1] == ["changed"]:
         names = changed.shards_to_run(options[1:])
         if not names:
@@ -107,16 +109,9 @@ def _list_shards(*, as_json: bool) -> None:
 
 def _set_up(command: str, options: list[str], request: plan.Request | None) -> Path:
     """Install what the command needs, put it into the PATH, and return the path of nox."""
-    boots = command == "demo" or (request is not None and plan.boots_a_guest(request))
-    if boots and (obstacle := needs.why_no_mounts()):
-        fail(
-            f"the virtual machine and the images need mounts, and {obstacle}. Use sudo on a machine"
-            " or in a privileged container, or run all that works without: ./dev test units"
-        )
-    if not os.access(plan.ROOT, os.W_OK):
-        fail(
-            f"the environments are made in {plan.ROOT}, where you cannot write; use your own clone"
-        )
+    if obstacle := obstacles.find(command, options, request):
+        fail(obstacle)
+    git.trust_clone()
     apt.install([*needs.PYTHON, *_for_the_lab(command, options, request)])
     if command == "setup" or (request and lab.may_use_uml(request)):
         try:

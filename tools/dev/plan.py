@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from tools import needs
 
-from .shards import LAB, ONE_CORE, QEMU, shards
+from .shards import HISTORY, LAB, ONE_CORE, QEMU, groups, shards
 
 ROOT = Path(__file__).parents[2]
 
@@ -28,7 +28,7 @@ class Request(NamedTuple):
 
     # units, quick, ci, full or long; or ANY_TIER if tests are selected only by name or path.
     tier: str
-    # The shards to run, if the tier is long.
+    # The shards and the parts of the tier full to run, if the tier is long.
     shards: list[str]
     for_nox: list[str]
     for_pytest: list[str]
@@ -36,7 +36,7 @@ class Request(NamedTuple):
     @property
     def prefers_uml(self) -> bool:
         """Whether this request boots guests that may run under User-Mode Linux."""
-        return self.tier == "full" or any(shards()[name].uses == LAB for name in self.shards)
+        return self.tier == "full" or any(groups()[name].uses == LAB for name in self.shards)
 
     @property
     def has_options(self) -> bool:
@@ -76,7 +76,7 @@ _STAGES = {
     "full": [
         Stage(
             {
-                "builds": ["-s", "builds", "image-tests", "--", "--tier=full"],
+                "builds": ["-s", "builds", "builds-testing", "image-tests", "--", "--tier=full"],
                 "checks": ["-s", "lint", "types", "docs", "repository"],
                 "wheels": ["-s", "tests", "tests-oldest"],
                 "api": ["-s", "api", "--", *_API_WORKERS],
@@ -117,9 +117,9 @@ def parse(arguments: list[str]) -> Request:
                 "dev: each shard runs alone, and fails if none of its tests is selected. Name the"
                 ' shard, as in "./dev test long nodes -- -k radio", or leave out "long".'
             )
-        case ["long", *names] if set(names) <= shards().keys():
+        case ["long", *names] if set(names) <= groups().keys():
             return Request("long", list(dict.fromkeys(names or shards())), for_nox, for_pytest)
-    accepted = f"{', '.join(_STAGES)}, changed, long, or long with any of: {', '.join(shards())}"
+    accepted = f"{', '.join(_STAGES)}, changed, long, or long with any of: {', '.join(groups())}"
     raise SystemExit(
         f"dev: unknown tier: {' '.join(words)}. Accepted: {accepted}. Options of pytest follow --."
     )
@@ -146,10 +146,15 @@ def stages(request: Request, *, uml: bool = False, cores: int = 2) -> list[Stage
 
 def _shard_stages(request: Request, *, uml: bool, cores: int) -> list[Stage]:
     """Return one stage for all shards that need a single core, and a stage for each other shard."""
-    known = shards()
+    known = groups()
 
     def job(name: str) -> list[str]:
-        return ["-s", "long", "--", f"--tier={name}", *known[name].options, *request.for_pytest]
+        group = known[name]
+        options = [*group.options, *request.for_pytest]
+        if not group.folders:
+            return ["-s", "long", "--", f"--tier={name}", *options]
+        files = [f"--files-with={marker}" for marker in group.markers]
+        return ["-s", "pytest", "--", "--tier=full", *files, *group.folders, *options]
 
     single_core = {ONE_CORE, LAB} if uml else {ONE_CORE}
     paired = [name for name in request.shards if known[name].uses in single_core]
@@ -160,13 +165,13 @@ def _shard_stages(request: Request, *, uml: bool, cores: int) -> list[Stage]:
         planned.insert(0, Stage({name: job(name) for name in paired}, at_once=min(cores, 2)))
     if len(paired) > 1 and any(known[name].uses == LAB for name in paired):
         # Otherwise one shard would compile Kubernetes on all cores beside the guest of another.
-        planned.insert(0, Stage({"builds": ["-s", "builds"]}))
+        planned.insert(0, Stage({"builds": ["-s", "builds-testing"]}))
     return planned
 
 
 def minutes(names: list[str], *, uml: bool, cores: int) -> float:
     """Return roughly how long these shards take together, with warm caches."""
-    known = shards()
+    known = groups()
     total = 0.0
     for stage in _shard_stages(Request("long", names, [], []), uml=uml, cores=cores):
         busy_until = [0.0] * (stage.at_once or 1)
@@ -180,8 +185,23 @@ def minutes(names: list[str], *, uml: bool, cores: int) -> float:
 def boots_a_guest(request: Request) -> bool:
     """Return whether the request is certain to need the virtual machine."""
     if request.tier == "long":
-        return any(shards()[name].uses in (LAB, QEMU) for name in request.shards)
+        return any(groups()[name].uses in (LAB, QEMU) for name in request.shards)
     return request.tier in ("quick", "full") and not request.for_pytest
+
+
+def uses_git(request: Request) -> bool:
+    """Return whether the request is certain to run git in this repository."""
+    if request.for_pytest:
+        return False
+    return request.tier != "long" or any(groups()[name].git for name in request.shards)
+
+
+def needs_history(request: Request) -> bool:
+    """Return whether the request is certain to read the commit of an earlier release."""
+    if request.for_pytest:
+        return False
+    by_shard = any(groups()[name].git == HISTORY for name in request.shards)
+    return by_shard or request.tier in ("ci", "full")
 
 
 def _names_tests(argument: str) -> bool:

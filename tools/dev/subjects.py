@@ -1,4 +1,4 @@
-"""The subjects of tests/subjects.toml, and the shards that a changed file can affect."""
+"""The subjects of tests/subjects.toml, and the groups of tests that a changed file can affect."""
 
 from __future__ import annotations
 
@@ -9,11 +9,12 @@ from functools import cache
 from pathlib import Path
 
 from . import git
-from .shards import shards
+from .shards import Shard, groups
 
 FILE = Path(__file__).parents[2] / "tests/subjects.toml"
 _OWN_TESTS = "its own tests"
 _SHARD_MARKER = re.compile(r'mark\.long\("([^"]+)"\)')
+_ALL_ARE_LONG = re.compile(r"^pytestmark = (?:\[[^]]*|.*)mark\.long\b", re.MULTILINE)
 
 
 @cache
@@ -31,16 +32,34 @@ def subject_of(path: str) -> str | None:
 
 
 def affected_shards(path: str) -> dict[str, str]:
-    """Return the shards that a change of a file can affect, each with the reason."""
+    """Return the shards and the parts of the tier full that a file can affect, with the reasons."""
     subject = subject_of(path)
     with_its_tests = _shards_of_tests(git.ROOT / path)
     reasons = {}
-    for name, shard in shards().items():
+    for name, shard in groups().items():
         if subject is not None and subject in shard.proves:
             reasons[name] = subject
-        elif name in with_its_tests:
+        elif name in with_its_tests or _is_in_part(path, shard):
             reasons[name] = _OWN_TESTS
     return reasons
+
+
+def _is_in_part(path: str, part: Shard) -> bool:
+    """Return whether a file can contain tests of a part of the tier full, or helpers for them."""
+    file = git.ROOT / path
+    if file.suffix != ".py" or not any(map(Path(path).is_relative_to, part.folders)):
+        return False
+    if not file.name.startswith("test_"):
+        return "tests" in Path(path).parts and any(
+            _has_tests_of(test, part) for test in file.parent.glob("test_*.py")
+        )
+    return file.exists() and _has_tests_of(file, part)
+
+
+def _has_tests_of(file: Path, part: Shard) -> bool:
+    text = file.read_text(errors="replace")
+    has_marker = any(re.search(rf"\bmark\.{marker}\b", text) for marker in part.markers)
+    return has_marker and not _ALL_ARE_LONG.search(text)
 
 
 def _shards_of_tests(changed: Path) -> set[str]:

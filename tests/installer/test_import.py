@@ -28,6 +28,7 @@ def keys(node, namespace="bluetooth-system"):
     return {name for name in names.split() if not name.endswith("-spec")}
 
 
+@pytest.mark.long("installer")
 @pytest.mark.parametrize(
     ("answers", "imported"),
     [
@@ -59,6 +60,7 @@ def test_yes_does_not_choose_the_import(paired):
     assert "With --import, this script would import" in paired.run("./install --yes").stdout
 
 
+@pytest.mark.long("installer")
 def test_no_update_imports_and_so_none_brings_an_unpaired_device_back(paired):
     assert "With --import" in paired.succeed("./install --yes")
     assert keys(paired) == set()
@@ -69,6 +71,7 @@ def test_no_update_imports_and_so_none_brings_an_unpaired_device_back(paired):
     assert keys(paired) == {KEYBOARD}
 
 
+@pytest.mark.long("installer")
 def test_the_keys_go_to_the_chosen_namespace_with_the_kubectl_that_knows_the_cluster(paired):
     for name in ("k3s", "kubectl"):
         (paired.folder / "bin" / name).rename(paired.folder / f"bin/real-{name}")
@@ -78,6 +81,7 @@ def test_the_keys_go_to_the_chosen_namespace_with_the_kubectl_that_knows_the_clu
     assert keys(paired, "pads") == {PAD, KEYBOARD}
 
 
+@pytest.mark.long("installer")
 def test_the_node_keeps_its_service_if_the_import_fails(paired):
     script = (paired.folder / "bin/kubectl").read_text()
     (paired.folder / "bin/kubectl").write_text(
@@ -87,6 +91,7 @@ def test_the_node_keeps_its_service_if_the_import_fails(paired):
     assert (paired.bluetooth(), paired.running()) == ({"active", "blocked"}, set())
 
 
+@pytest.mark.long("installer")
 def test_host_bus_is_chosen_with_its_price_and_stays(paired):
     said = paired.succeed("./install --with host-bus --with prepare-node").partition("Building")[0]
     assert ("every local user" in said, "lose Bluetooth" in said) == (True, False)
@@ -107,6 +112,7 @@ def test_host_bus_is_chosen_with_its_price_and_stays(paired):
     ]
 
 
+@pytest.mark.long("installer")
 def test_it_asks_again_if_the_keyboard_cannot_be_imported(paired):
     info = next(paired.folder.glob("var/lib/bluetooth/*/*:02/info"))
     info.write_text(info.read_text().replace("Key=1", "Key="))
@@ -123,6 +129,7 @@ def test_it_asks_again_if_the_keyboard_cannot_be_imported(paired):
     assert (keys(paired), "active" in paired.bluetooth()) == ({PAD}, True)
 
 
+@pytest.mark.long("installer")
 def test_a_node_that_has_never_paired_anything_is_installed_with_import(node):
     (node.folder / "var/lib/bluetooth").mkdir()
     assert "no pairings to import" in node.succeed("./install --import")

@@ -31,6 +31,7 @@ def test_the_block_in_the_readme_prepares_the_node_and_installs(node):
     assert len(node.calls("kubectl -n bluetooth-system rollout status")) == 2
 
 
+@pytest.mark.long("installer")
 def test_changed_source_replaces_the_pods_and_the_earlier_images_stay_for_a_rollback(node):
     node.change_source("first")
     node.succeed("./install")
@@ -53,6 +54,7 @@ def test_changed_source_replaces_the_pods_and_the_earlier_images_stay_for_a_roll
     assert node.pinned() == first | node.running()
 
 
+@pytest.mark.long("installer")
 def test_an_untested_bluez_is_named_with_the_way_back_before_anything_is_replaced(node):
     assert "tested only" not in node.succeed("./install")
     (earlier,) = {name.rpartition(":")[2] for name in node.running()}
@@ -65,6 +67,7 @@ def test_an_untested_bluez_is_named_with_the_way_back_before_anything_is_replace
     assert {name.rpartition(":")[2] for name in node.running()} == {earlier}
 
 
+@pytest.mark.long("installer")
 def test_after_a_failed_build_the_advised_command_keeps_the_running_images(node):
     node.succeed("./install")
     before = (node.running(), node.images())
@@ -77,6 +80,7 @@ def test_after_a_failed_build_the_advised_command_keeps_the_running_images(node)
     assert (node.running(), node.images()) == before
 
 
+@pytest.mark.long("installer")
 def test_a_tag_that_a_user_has_set_for_kustomize_keeps_its_image(node):
     node.succeed("./install node --tag mine")
     before = {name: node.images()[name][1] for name in node.pinned()}
@@ -118,6 +122,7 @@ OBSTACLES: dict[str, Callable[[InstallerNode], object]] = {
 }
 
 
+@pytest.mark.long("installer")
 @pytest.mark.parametrize("message", OBSTACLES)
 def test_an_obstacle_is_named_before_the_node_or_the_cluster_changes(node, message):
     OBSTACLES[message](node)
@@ -127,6 +132,7 @@ def test_an_obstacle_is_named_before_the_node_or_the_cluster_changes(node, messa
     assert node.bluetooth() == {"active", "blocked"}
 
 
+@pytest.mark.long("installer")
 def test_a_cluster_is_installed_once_its_other_nodes_have_the_images(node):
     node.add_radio_node()
     node.succeed("./install node --tag mine")
@@ -136,6 +142,7 @@ def test_a_cluster_is_installed_once_its_other_nodes_have_the_images(node):
     assert node.running() == node.pinned()
 
 
+@pytest.mark.long("installer")
 def test_an_installation_from_other_manifests_is_replaced_only_on_request(node):
     node.succeed("./install")
     installed, images = node.running(), node.images()

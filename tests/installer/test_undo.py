@@ -31,6 +31,7 @@ def test_undo_changes_nothing_while_a_pod_uses_a_controller(node):
     assert not (node.folder / MARK).exists()
 
 
+# CI runs this whole installation and its removal. The other costly tests are in a shard.
 def test_undo_waits_for_the_players_and_keeps_the_pairings(node):
     assert "sudo ./install undo" in INSTALL_PAGE.read_text()
     node.succeed("./install")
@@ -51,6 +52,7 @@ def test_undo_waits_for_the_players_and_keeps_the_pairings(node):
     node.kubectl("get", *BOND)
 
 
+@pytest.mark.long("installer")
 def test_undo_leaves_the_operator_to_the_other_nodes(node):
     node.succeed("./install")
     node.add_radio_node()
@@ -66,6 +68,7 @@ WITHOUT_CLUSTER = {
 }
 
 
+@pytest.mark.long("installer")
 @pytest.mark.parametrize("cause", WITHOUT_CLUSTER.values(), ids=WITHOUT_CLUSTER)
 def test_undo_needs_no_cluster_and_prepare_node_obeys_its_mark(node, cause):
     node.succeed(PREPARE)
@@ -78,12 +81,14 @@ def test_undo_needs_no_cluster_and_prepare_node_obeys_its_mark(node, cause):
     assert (node.is_prepared(), node.bluetooth()) == (False, {"active", "blocked"})
 
 
+@pytest.mark.long("installer")
 def test_the_next_install_removes_the_mark(node):
     node.write(MARK)
     node.succeed("./install node")
     assert ((node.folder / MARK).exists(), node.bluetooth()) == (False, {"masked"})
 
 
+@pytest.mark.long("installer")
 @pytest.mark.parametrize("found", [{"active"}, {"masked"}, {"blocked"}], ids=str)
 def test_undo_restores_what_the_first_preparation_has_found(node, found):
     (node.folder / "service/active").unlink()
@@ -94,6 +99,7 @@ def test_undo_restores_what_the_first_preparation_has_found(node, found):
     assert node.bluetooth() == found
 
 
+@pytest.mark.long("installer")
 def test_a_node_that_was_prepared_without_a_record_gets_a_running_service(node):
     node.write("etc/modules-load.d/bluetooth.liken.sh.conf")
     node.succeed(f"systemctl mask --now bluetooth.service; {PREPARE}; ./install undo")

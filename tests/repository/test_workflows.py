@@ -1,12 +1,15 @@
-"""The workflows run every tier."""
+"""The workflows run every tier, and give their commands what these need."""
 
 import json
 import os
+import re
 import subprocess
 from pathlib import Path
 
+import pytest
 import yaml
 
+from tools.dev import plan
 from tools.dev.shards import shards
 
 ROOT = Path(__file__).parents[2]
@@ -32,3 +35,26 @@ def test_each_week_uses_new_seeds_and_sudo_passes_that_setting_on():
     assert WORKFLOW["env"]["TEST_SEED"] == "new"
     for job in ("long", "full"):
         assert "--preserve-env=CI,TEST_SEED" in WEEKLY[job]["steps"][-1]["run"]
+
+
+JOBS = {
+    f"{file.stem}: {name}": job
+    for file in sorted(ROOT.glob(".github/workflows/*.yaml"))
+    for name, job in yaml.safe_load(file.read_text())["jobs"].items()
+}
+
+
+@pytest.mark.parametrize("job", JOBS.values(), ids=JOBS)
+def test_a_job_has_root_and_the_history_if_its_tests_need_them(job):
+    script = "\n".join(step.get("run", "") for step in job["steps"])
+    # Each line of that script runs with the same prefix.
+    script = re.sub(
+        r"(.*)\.ci/run",
+        lambda match: (ROOT / ".ci/run").read_text().replace("./dev", f"{match[1]}./dev"),
+        script.replace('"$SHARD"', ""),
+    )
+    (checkout,) = (step for step in job["steps"] if "actions/checkout" in step.get("uses", ""))
+    for prefix, arguments in re.findall(r"^([^#\n]*)\./dev test(.*)", script, re.MULTILINE):
+        assert prefix.startswith("sudo ")
+        if plan.needs_history(plan.parse(arguments.split())):
+            assert checkout["with"].get("fetch-depth") == 0

@@ -10,7 +10,7 @@ import pytest
 from tools import cache, needs
 from tools.dev import apt, git, main, obstacles, plan
 
-BUILT = (".nox/shared/done-1", "root-trixie-1", "buildah", "recent/store/1")
+BUILT = ("../uv", "root-trixie-1", "buildah", "recent/store/1", "controlplane-1")
 
 
 class SetUpReachedError(Exception):
@@ -33,6 +33,7 @@ def refusal(commit, monkeypatch):
 
     commit()
     monkeypatch.setattr(os, "environ", dict(os.environ))
+    os.environ.pop("UV_CACHE_DIR", None)
     monkeypatch.setattr(plan, "ROOT", git.ROOT)
     monkeypatch.setattr(platform, "machine", lambda: "x86_64")
     monkeypatch.setattr(needs, "why_no_mounts", lambda: "")
@@ -94,7 +95,7 @@ def test_a_shallow_clone_only_matters_for_what_reads_a_release(refusal, command,
         ("test", 3, (), True),
         ("demo", 6, (), False),
         ("demo", 3, BUILT[:2], False),
-        ("demo", 0, BUILT, False),
+        ("demo", 0.2, BUILT, False),
         ("test units", 1, (), False),
         ("test units", 0.1, (), True),
     ],
@@ -104,7 +105,7 @@ def test_the_disk_needs_room_only_for_what_is_still_to_be_built(
 ):
     monkeypatch.setattr(obstacles, "_free_bytes", lambda _: int(gigabytes * 1e9))
     for path in built:
-        (git.ROOT if path.startswith(".nox") else cache.home()).joinpath(path).mkdir(parents=True)
+        (cache.home() / path).mkdir(parents=True)
     assert ("GB free; make room" in refusal(command)) is is_refused
 
 

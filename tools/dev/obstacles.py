@@ -85,20 +85,28 @@ def _results(command: str, request: plan.Request | None, *, boots: bool) -> list
     """Return what the command has to leave on the disk."""
     if command not in ("demo", "test"):
         return []
-    results = [_Result(plan.ROOT, ".nox/shared/done-*", 400)]
+    home = cache.home()
+    results = []
+    # The packages of the environment are links to the files in uv's own cache.
+    if not (plan.ROOT / ".nox/shared").exists() and "UV_CACHE_DIR" not in os.environ:
+        results.append(_Result(home.parent, "uv", 600))
     if not boots:
         return results
-    results.append(_Result(cache.home(), "root-*", 1900))
+    if not needs.QEMU.exists():
+        results.append(_Result(Path("/usr"), f"bin/{needs.QEMU.name}", 150))
+    results.append(_Result(home, "root-*", 1900))
     # A shard may need only the virtual machine.
     if request is None or request.tier != "long":
-        results.append(_Result(cache.home(), "buildah", 700))
-        results.append(_Result(cache.home(), "recent/store/*", 200))
+        results.append(_Result(home, "buildah", 700))
+        results.append(_Result(home, "recent/store/*", 300))
+        if "KUBERNETES_BINARIES" not in os.environ:
+            results.append(_Result(home, "controlplane-*", 190))
     return results
 
 
 def _of_the_disk(results: list[_Result]) -> str:
     missing = [result for result in results if not any(result.folder.glob(result.pattern))]
-    # The clone and the cache can be on the same file system.
+    # Several of the folders can be on the same file system.
     needed: Counter[int] = Counter()
     for result in missing:
         needed[result.folder.stat().st_dev] += result.megabytes * _MEGABYTE
@@ -108,7 +116,9 @@ def _of_the_disk(results: list[_Result]) -> str:
         free = _free_bytes(folder)
         if free < wanted:
             move = (
-                "" if folder == plan.ROOT else ", or set XDG_CACHE_HOME to a folder on another disk"
+                ""
+                if folder == Path("/usr")
+                else ", or set XDG_CACHE_HOME to a folder on another disk"
             )
             return (
                 f"what is still to be built needs at least {wanted / 1e9:.1f} GB, but {folder} has"

@@ -23,6 +23,7 @@ from bumble.device import Connection, Device, DeviceConfiguration
 from bumble.hci import HCI_PAGE_TIMEOUT_ERROR, Address
 from bumble.hid import HID_CONTROL_PSM, HID_INTERRUPT_PSM
 from bumble.hid import Device as HidDevice
+from bumble.l2cap import L2CAP_SIGNALING_CID, L2CAP_Echo_Request
 from bumble.sdp import SDP_PUBLIC_BROWSE_ROOT, DataElement, ServiceAttribute
 
 from harness.bluetooth.controllers.peer import Peer, RefusedError, log
@@ -187,9 +188,25 @@ class ClassicHidPeer(Peer):
         link = self.link or await self._page(address)
         self.authenticated = True
         await link.authenticate()
-        await link.encrypt(True)
+        await self._encrypt(link)
         await self.hid.open(link)
         self.report()
+
+    async def _encrypt(self, link: Connection) -> None:
+        """Encrypt the link, and wait until the host has learnt the size of the key.
+
+        Linux 6.12.117 refuses a channel with "security block" if the request arrives before its
+        radio has answered Read Encryption Key Size (l2cap_check_enc_key_size). A real radio answers
+        before a packet crosses the air, but btvirt has no such delay. The host sends that command
+        before it answers an echo request (Core, Vol 3 Part A 4.8), so the echo restores the order.
+        """
+        await link.encrypt(True)
+        channels = self.device.l2cap_channel_manager
+        echo = asyncio.Event()
+        channels.on_l2cap_echo_response = lambda *_: echo.set()
+        request = L2CAP_Echo_Request(identifier=channels.next_identifier(link), data=b"")
+        channels.send_control_frame(link, L2CAP_SIGNALING_CID, request)
+        await link.cancel_on_disconnection(echo.wait())
 
     async def _reset(self) -> None:
         """Reset the device, so that btvirt forgets that it has ever started an authentication.

@@ -16,8 +16,8 @@ def test_the_exceptions_come_before_the_condition_for_all_bluetooth_devices() ->
     exception = (
         'KERNELS=="0005:*", ATTRS{uevent}=="*HID_UNIQ=a0:ab:51:33:b7:12*", GOTO="uinputrelay_end"'
     )
-    general = 'SUBSYSTEMS=="hid", KERNELS=="0005:*", GOTO="uinputrelay_hide"'
-    assert lines.index(exception) + 1 == lines.index(general)
+    (general,) = (line for line in lines if "0005:*" in line and "uinputrelay_hide" in line)
+    assert lines.index(exception) < lines.index(general)
     assert exception not in rule("relay")
 
 

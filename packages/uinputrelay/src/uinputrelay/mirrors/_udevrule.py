@@ -36,6 +36,12 @@ _CONTROL = Path("/run/udev/control")
 # 70-uaccess.rules and 71-seat.rules, and applied by 73-seat-late.rules. udevd does not tell logind
 # that a device has lost its last tag (src/libsystemd/sd-device/, device_properties_prepare), so it
 # gets another one.
+#
+# A game-streaming host also creates its virtual DualSense on that bus, and games have to find it.
+# Only a device that comes from a radio has the radio's address as its phys: see bt_uhid_create in
+# BlueZ's src/shared/uhid.c, and hidp_setup_hid in net/bluetooth/hidp/core.c. The exception is
+# Sunshine with fixed addresses, which gives both phys and uniq the value 02:00:00:00:00:NN
+# (Sunshine, pull request 4158).
 _RULE = """\
 # Written by uinputrelay. These devices belong to containers, not to this host.
 ACTION=="remove", GOTO="uinputrelay_end"
@@ -44,7 +50,8 @@ ATTRS{phys}=="PREFIX/*", GOTO="uinputrelay_hide"
 ATTRS{uevent}=="*HID_PHYS=PREFIX/*", GOTO="uinputrelay_hide"
 ENV{SYNTH_ARG_UINPUTRELAY}=="hide", GOTO="uinputrelay_hide"
 SHARED
-SUBSYSTEMS=="hid", KERNELS=="0005:*", GOTO="uinputrelay_hide"
+ATTRS{uevent}=="*HID_PHYS=02:00:00:00:00:???HID_UNIQ=02:00:00:00:00:*", GOTO="uinputrelay_end"
+KERNELS=="0005:*", ATTRS{uevent}=="*HID_PHYS=??:??:??:??:??:??*", GOTO="uinputrelay_hide"
 GOTO="uinputrelay_end"
 LABEL="uinputrelay_hide"
 TAG-="power-switch", TAG-="seat", TAG-="master-of-seat", TAG-="uaccess"
@@ -70,9 +77,9 @@ def digest(prefix: str) -> str:
 def rule(prefix: str, shared: Iterable[str] = (), wired: Iterable[str] = ()) -> str:
     """Return the text of the rule.
 
-    It applies to the mirrors, whose phys starts with ``prefix``, and to all Bluetooth HID devices
-    except those with the addresses ``shared``, which the host uses too. It also applies to the
-    input nodes of USB devices that claim one of the addresses ``wired``.
+    It applies to the mirrors, whose phys starts with ``prefix``, and to the HID devices that a
+    Bluetooth radio connects, except those with the addresses ``shared``, which the host uses too.
+    It also applies to the input nodes of USB devices that claim one of the addresses ``wired``.
     """
     exceptions = [_SHARED.replace("ADDRESS", address.lower()) for address in sorted(shared)]
     exceptions += (

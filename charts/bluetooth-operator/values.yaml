@@ -105,6 +105,8 @@ web:
   env: []
 
 # Create the DeviceClass bluetooth-input, with which pods can claim any paired input device.
+# An upgrade never changes a class that exists, and Helm never deletes it. A tool that only renders the
+# chart, such as Argo CD, cannot see the class. Set this to false there if you write the class yourself.
 deviceClass: true
 # Create and update the CRDs. Helm never deletes them, because that would delete all Adapters and
 # Peripherals.

@@ -59,8 +59,14 @@ YAML
     [ "$(choice debugLogs)" != true ] || container_patch operator command/- --verbose
 }
 
+# The DeviceClass is the administrator's policy. The script creates it if it is missing, and never
+# changes it. A server-side apply would replace an edited selector without reporting a conflict.
+DEVICE_CLASS=deploy/samples/bluetooth-input
+has_device_class() { kubectl get deviceclass bluetooth-input >/dev/null 2>&1; }
+
 apply() {
-    kubectl apply --server-side -f "$work/crds.yaml" -f deploy/samples/bluetooth-input >/dev/null
+    kubectl apply --server-side -f "$work/crds.yaml" >/dev/null
+    has_device_class || kubectl create -f $DEVICE_CLASS >/dev/null
     save_choices
     take_over_resources
     # Overwrite the page's ConfigMap in spite of conflicts. An admin's edits of it are not lost,

@@ -11,12 +11,13 @@ check_manifests() {
         check_ingress
         dry_run --force-conflicts -l "$WEB_SETTINGS" -f "$work/install.yaml"
     fi
+    has_device_class || dry_run -f "$DEVICE_CLASS"
     if [ -n "$edited" ] && only_resources_conflict; then
         # take_over_resources ends these conflicts before the real apply.
-        dry_run -f "$work/crds.yaml" -f deploy/samples/bluetooth-input
+        dry_run -f "$work/crds.yaml"
         dry_run --force-conflicts -f "$work/install.yaml"
     else
-        dry_run -l "!$WEB_SETTINGS" -f "$work/crds.yaml" -f deploy/samples/bluetooth-input -f "$work/install.yaml"
+        dry_run -l "!$WEB_SETTINGS" -f "$work/crds.yaml" -f "$work/install.yaml"
     fi
     [ -s "$work/refusals" ] || return 0
     sed 's/^/    /' "$work/refusals" | printable >&2

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shutil
 import subprocess
 from functools import partial, reduce
 
@@ -123,6 +124,8 @@ def test_it_adds_the_crds_which_helm_keeps_and_the_class_but_no_namespace():
     for (kind, _), item in expected.items():
         if kind == "CustomResourceDefinition":
             item["metadata"]["annotations"]["helm.sh/resource-policy"] = "keep"
+        if kind == "DeviceClass":
+            item["metadata"]["annotations"] = {"helm.sh/resource-policy": "keep"}
     assert whole == bare | expected
 
 
@@ -276,6 +279,41 @@ def test_the_chart_has_the_version_of_the_images_and_passes_helms_lint():
     chart = yaml.safe_load((CHART / "Chart.yaml").read_text())
     assert chart["version"] == chart["appVersion"] == build.version()
     helm("lint", "--strict", "--kube-version=1.36.0", CHART)
+
+
+OWN_SELECTORS = [{"cel": {"expression": "false"}}]
+
+
+@pytest.mark.parametrize("program", ["helm", "helm 3"])
+@pytest.mark.parametrize("origin", ["the administrator", "this chart", "the chart of 0.5.0"])
+def test_no_upgrade_changes_or_deletes_the_administrators_class(
+    empty_cluster, tmp_path, program, origin
+):
+    kubectl = empty_cluster.kubectl
+    where = (f"--kubeconfig={empty_cluster.kubeconfig}", f"--namespace={NAMESPACE}")
+    run = partial(helm, program=program)
+    upgrade = partial(run, "upgrade", "--install", "--create-namespace", "bluetooth")
+    if origin == "the administrator":
+        kubectl("create", "-f", str(SAMPLES / "bluetooth-input"))
+    elif origin == "this chart":
+        upgrade(CHART, *where)
+    else:
+        old = shutil.copytree(CHART, tmp_path / "chart")
+        shutil.copy(old / "files/deviceclass.yaml", old / "templates")
+        upgrade(old, *where)
+    patch = json.dumps({"spec": {"selectors": OWN_SELECTORS}})
+    kubectl("patch", "deviceclass/bluetooth-input", "--type=merge", f"--patch={patch}")
+    uid = kubectl.get("deviceclass", "bluetooth-input")["metadata"]["uid"]
+    for step in (
+        partial(upgrade, CHART, "--set=deviceClass=false"),
+        partial(upgrade, CHART, "--set=deviceClass=true", "--take-ownership"),
+        partial(upgrade, CHART, "--set=deviceClass=false"),
+        partial(run, "uninstall", "bluetooth"),
+        partial(upgrade, CHART),
+    ):
+        step(*where)
+        found = kubectl.get("deviceclass", "bluetooth-input")
+        assert (found["metadata"]["uid"], found["spec"]["selectors"]) == (uid, OWN_SELECTORS), step
 
 
 def test_no_step_in_the_life_of_a_release_deletes_a_key(empty_cluster):

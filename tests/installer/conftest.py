@@ -24,7 +24,7 @@ def node(kubectl, tmp_path):
         made = InstallerNode(tmp_path, kubectl, [*root.on_host(tree, "ctr"), "-a", address])
         made.set_up()
         yield made
-    kinds = "daemonsets,deployments,pods,resourceclaims,secrets,nodes"
+    kinds = "daemonsets,deployments,pods,resourceclaims,deviceclasses,secrets,nodes"
     kubectl("delete", kinds, "--all", "-A", "--force", "--wait=false")
     for name in ("bluetooth-installer", "bluetooth-web"):
         kubectl("delete", "configmaps", "-A", f"--field-selector=metadata.name={name}")

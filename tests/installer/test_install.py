@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 from collections.abc import Callable
 
@@ -158,3 +159,24 @@ def test_an_installation_from_other_manifests_is_replaced_only_on_request(node):
     node.kubectl("annotate", "daemonsets", "--all", "-n", "bluetooth-system", release)
     for command in ("./install --replace", "./install undo"):
         assert "Helm manages" in node.run(command).stderr
+
+
+@pytest.mark.long("installer")
+def test_a_class_that_the_administrator_has_edited_survives_an_update_and_undo(node):
+    node.succeed("./install")
+    patch = '--patch={"spec": {"selectors": [{"cel": {"expression": "false"}}]}}'
+    node.kubectl("patch", "deviceclass/bluetooth-input", "--type=merge", patch)
+    before = node.kubectl.get("deviceclass", "bluetooth-input")
+    node.succeed("./install; ./install undo")
+    assert node.kubectl.get("deviceclass", "bluetooth-input") == before
+
+
+@pytest.mark.quick
+def test_the_administrators_own_class_is_left_as_it_is(node):
+    own = {"selectors": [{"cel": {"expression": "false"}}]}
+    head = {"apiVersion": "resource.k8s.io/v1", "kind": "DeviceClass"}
+    manifest = json.dumps(head | {"metadata": {"name": "bluetooth-input"}, "spec": own})
+    # A server-side apply takes over the fields of this client-side apply without a conflict.
+    node.kubectl("apply", "-f", "-", stdin=manifest)
+    node.succeed("./install")
+    assert node.kubectl.get("deviceclass", "bluetooth-input")["spec"] == own

@@ -1,7 +1,6 @@
 {{- /* The objects are those of deploy/, of which ./dev nox -s manifests puts copies into files/. */ -}}
 {{- $names := list (ternary "install-liken" "install" .Values.liken) -}}
 {{- if .Values.crds }}{{ $names = append $names "crds" }}{{ end -}}
-{{- if .Values.deviceClass }}{{ $names = append $names "deviceclass" }}{{ end -}}
 {{- if .Values.monitoring }}{{ $names = concat $names (list "alerts" "podmonitor") }}{{ end -}}
 {{- if and .Values.claimByAnnotation (.Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy") -}}
 {{- $names = append $names "claim-by-annotation" -}}

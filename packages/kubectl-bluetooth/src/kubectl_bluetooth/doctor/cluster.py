@@ -28,7 +28,8 @@ INSTALL_KINDS = "kubectl apply --server-side -f deploy/crds.yaml"
 # has not made. Applying deploy/install.yaml would remove the components. With the component
 # encrypted-keys, it would also remove the key that encrypts the bonds.
 INSTALL = "sudo ./install"
-INSTALL_CLASS = f"kubectl apply -f deploy/samples/{DEVICE_CLASS}"
+# Unlike apply, create cannot replace a class of that name that the administrator has written.
+INSTALL_CLASS = f"kubectl create -f deploy/samples/{DEVICE_CLASS}"
 MIGRATE = "kubectl bluetooth migrate"
 _AGAIN = "Install again in the way that you did before, such as:"
 

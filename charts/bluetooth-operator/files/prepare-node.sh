@@ -7,6 +7,8 @@ set -eu
 
 modules=/etc/modules-load.d/bluetooth.liken.sh.conf
 state=/var/lib/bluetooth.liken.sh
+# If $state/found has this line, it also has a line "seen PLACE" for each radio that this script has seen.
+LISTS_RADIOS='lists radios'
 
 switches() { grep -lsx bluetooth /sys/class/rfkill/*/type | sed 's|/type$||'; }
 # Where the radio of a switch is plugged in. The numbers of both can change at each boot.
@@ -20,12 +22,22 @@ describe() {
         [ "$(systemctl is-enabled bluetooth.service 2>/dev/null)" != masked ] || echo masked
         systemctl is-active --quiet bluetooth.service || echo stopped
     fi
-    for switch in $(switches); do
-        [ "$(cat "$switch/soft")" = 0 ] || echo "blocked $(place "$switch")"
-    done
 }
 
 was() { grep -qsxF "$1" $state/found; }
+
+# Raspberry Pi OS blocks every radio that it does not know (rfkill.default_state=0), including a dongle that is
+# plugged in later. systemd restores the state of a known radio at each boot. So a radio is unblocked only when this
+# script first sees it, and a later block is the owner's decision.
+unblock_new_radios() {
+    for switch in $(switches); do
+        radio=$(place "$switch")
+        ! was "seen $radio" || continue
+        [ "$(cat "$switch/soft")" = 0 ] || echo "blocked $radio" >>$state/found
+        echo 0 >"$switch/soft"
+        echo "seen $radio" >>$state/found
+    done
+}
 
 prepare() {
     if [ -e $state/disabled ]; then
@@ -33,25 +45,30 @@ prepare() {
         return
     fi
     mkdir -p $state "${modules%/*}"
-    [ -e $modules ] || describe >$state/found
+    if [ ! -e $modules ]; then
+        { describe; echo "$LISTS_RADIOS"; } >$state/found
+    elif ! was "$LISTS_RADIOS"; then
+        # Releases up to 0.5.0 did not list the radios. They have unblocked each one, so a radio that is blocked now
+        # was probably blocked by the owner.
+        [ -e $state/found ] || echo '# format 2' >$state/found
+        for switch in $(switches); do echo "seen $(place "$switch")"; done >>$state/found
+        echo "$LISTS_RADIOS" >>$state/found
+    fi
 
     # bluetoothd creates input devices with uhid, and the relay with uinput. This loads them at every boot.
     printf '%s\n' uhid uinput >$modules
     modprobe -a uhid uinput
 
     # A controller whose driver is loaded late first gets other input nodes, which would evict its pod. joydev makes
-    # the nodes jsN. Not every kernel has these modules.
+    # the nodes jsN. Not every kernel has these modules. With -b, modprobe skips a module that the owner has
+    # blacklisted, and so does systemd-modules-load.
     for driver in hid-microsoft hid-nintendo hid-playstation hid-sony hid-wiimote joydev; do
-        if modprobe -q "$driver"; then
+        if modprobe -q -b "$driver"; then
             echo "$driver" >>$modules
         fi
     done
 
-    # Raspberry Pi OS blocks every radio that it does not know (rfkill.default_state=0). systemd restores this
-    # setting at each boot, but a dongle that is plugged in later is blocked again.
-    for switch in $(switches); do
-        echo 0 >"$switch/soft"
-    done
+    unblock_new_radios
 
     # The node's own bluetoothd must not run, because two cannot share a radio. Disabling it is not enough: on a
     # Raspberry Pi the service bthelper@hci0 starts it at every boot.

@@ -33,11 +33,12 @@ def execute(*command: str) -> str:
 
 def offers_sound() -> bool:
     """Return whether the radio has the service A2DP Source."""
-    uuids = execute(
-        "dbus-send", "--system", "--print-reply", "--dest=org.bluez", "/org/bluez/hci0",
-        "org.freedesktop.DBus.Properties.Get", "string:org.bluez.Adapter1", "string:UUIDs",
+    objects = execute(
+        "dbus-send", "--system", "--print-reply", "--dest=org.bluez", "/",
+        "org.freedesktop.DBus.ObjectManager.GetManagedObjects",
     )  # fmt: skip
-    return "0000110a-" in uuids
+    radio = objects.partition('"org.bluez.Adapter1"')[2].partition('"Modalias"')[0]
+    return "0000110a-" in radio
 
 
 def noise() -> str:
@@ -58,10 +59,10 @@ async def test_pipewire_plays_on_headphones(
         sample.run("speaker", command, (), logs, VARIABLE, {FOLDER: socket.parent}) as speaker,
     ):
         async with Bluetoothctl(node=bluetoothd.node) as operator, Headphones(logs) as headphones:
-            await headphones.advertise()
-            await operator.pair(headphones.address)
             # Until PipeWire has registered its endpoint, bluetoothd refuses to connect a speaker.
             await asyncio.to_thread(speaker.wait_until, offers_sound, "A2DP source", 120)
+            await headphones.advertise()
+            await operator.pair(headphones.address)
             connect = ("--dest=org.bluez", operator.path(headphones.address))
             await asyncio.to_thread(
                 execute, "dbus-send", "--system", "--print-reply", *connect,
@@ -73,3 +74,25 @@ async def test_pipewire_plays_on_headphones(
             playing = asyncio.create_task(asyncio.to_thread(execute, "sh", "-c", noise()))
             await headphones.wait_sound()
             await playing
+
+
+def test_it_offers_sound_again_after_an_update_and_is_not_restarted_without_a_radio(
+    tmp_path: Path, virtual_radios: VirtualRadios, logs: Path
+) -> None:
+    pod = Pod.create(tmp_path)
+    command = sample.image_command("speaker")
+    with sample.run("speaker", command, (), logs, VARIABLE, {FOLDER: pod.media}) as speaker:
+
+        def wireplumber() -> str:
+            return subprocess.run(["pidof", "wireplumber"], capture_output=True, text=True).stdout
+
+        for _ in ("the first pod of the operator", "the pod after an update"):
+            with media_bus.bluetoothd(pod, logs), media_bus.proxy(pod, logs):
+                speaker.wait_until(wireplumber, "WirePlumber", 120)
+                speaker.wait_until(offers_sound, "A2DP source", 120)
+                before = wireplumber()
+                virtual_radios.dongles[0].unplug()
+                virtual_radios.dongles[0].plug()
+                speaker.wait_until(offers_sound, "A2DP source on the returned radio", 120)
+                assert wireplumber() == before
+            speaker.wait_until(lambda: not wireplumber(), "the end of WirePlumber", 120)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import secrets
 from collections.abc import AsyncIterator
 from operator import attrgetter
 
@@ -9,7 +10,7 @@ import pytest
 import pytest_asyncio
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
 from bluezclient import Address
-from draplugin.kube import Api
+from draplugin.kube import RESOURCECLAIMS, Api
 
 from harness.bluetooth.controllers import Crowd
 from harness.scenario import load
@@ -79,3 +80,39 @@ async def test_no_container_reaches_its_limit_with_sixteen_controllers_and_three
         )
         assert not highest.is_near_limit, name
         assert last.oom_kills == 0, name
+
+
+async def test_the_operator_stays_below_its_limit_with_the_large_objects_of_a_tenant(
+    product: Installation, client: Api, adapter: str, room: str
+) -> None:
+    request = {"name": "gpu", "exactly": {"deviceClassName": "gpu.example.com"}}
+    kinds = {
+        PAIRINGREQUESTS: (180, {"adapter": adapter}),
+        RESOURCECLAIMS: (120, {"devices": {"requests": [request]}}),
+    }
+    for resource, (count, spec) in kinds.items():
+        for number in range(count):
+            # Kubernetes allows 256 KiB of annotations.
+            metadata = {"name": f"large-{number}", "namespace": room}
+            metadata["annotations"] = {"note": secrets.token_hex(125_000)}
+            await client.create(resource, {"metadata": metadata, "spec": spec})
+    try:
+        for moment in ("while it runs", "after its start"):
+            await until(
+                "an answer to the last request",
+                lambda: client.get(PAIRINGREQUESTS, "large-179", room),
+                lambda last: "status" in last,
+                logs=product.logs,
+                seconds=600,
+            )
+            memory = (await product.memory())["operator"]
+            print(f"{moment}: unreclaimable {memory.unreclaimable:.1f} of {memory.limit:.0f} MiB")
+            assert (memory.is_near_limit, memory.oom_kills) == (False, 0)
+            containers = await product.containers()
+            assert [status["name"] for status in containers if status["restartCount"]] == []
+            if moment == "while it runs":
+                await product.replace_pod(OPERATOR)
+    finally:
+        for resource, (count, _) in kinds.items():
+            for number in range(count):
+                await client.delete(resource, f"large-{number}", room)

@@ -13,6 +13,7 @@ import pytest
 
 from harness.cluster.client import DRY_RUN, ApiClient, Object
 from harness.cluster.controlplane import ControlPlane
+from harness.waiting import wait_until
 from tools.manifests import SAMPLES
 
 pytestmark = [pytest.mark.api, pytest.mark.quick]
@@ -20,6 +21,7 @@ pytestmark = [pytest.mark.api, pytest.mark.quick]
 RADIO, PAD = "04-4a-69-66-92-27", "a0-ab-51-33-b7-12"
 BOND = f"bluetooth-bond-{PAD}"
 FORBIDDEN = "is forbidden: User"
+QUOTA = "quota/bluetooth-objects"
 POLICY = "ValidatingAdmissionPolicy"
 DRA, BLUETOOTH = "/apis/resource.k8s.io/v1", "/apis/bluetooth.liken.sh/v1alpha1"
 
@@ -129,13 +131,15 @@ def users(
         deployed.kubectl("create", "namespace", namespace)
         deployed.kubectl("wait", "--for=create", "serviceaccount/default", "-n", namespace)
     deployed.kubectl("apply", "-n", "play", "-f", str(SAMPLES / "access"))
+    # The CRDs are seconds old, so the quota would refuse each request. It has a test of its own.
+    deployed.kubectl("delete", "-n", "play", QUOTA)
     for folder, body in OBJECTS.values():
         client.create(folder, body)
     tenant = ApiClient(deployed.user_kubeconfig("player", ["players"]))
     yield {TENANT: tenant, NODE: operator, HOLDER: client.as_account("play", "default")}
     for folder, body in OBJECTS.values():
         client.delete(f"{folder}/{body['metadata']['name']}")
-    deployed.kubectl("delete", "-n", "play", "-f", str(SAMPLES / "access"))
+    deployed.kubectl("delete", "-n", "play", "--ignore-not-found", "-f", str(SAMPLES / "access"))
     deployed.kubectl("delete", "namespace", "play", "other", "--wait=false")
 
 
@@ -166,6 +170,31 @@ def test_who_may_do_what(
         assert not any(errors.values()), errors
     else:
         assert all(error in str(text) for text in errors.values()), errors
+
+
+@pytest.mark.ci
+@pytest.mark.timeout(300)
+def test_the_sample_limits_the_pairing_requests_of_a_namespace(client, deployed):
+    deployed.kubectl("create", "namespace", "crowded")
+    sample = ("-n", "crowded", "-f", str(SAMPLES / "access"))
+
+    def counts_requests():
+        """The controller of quotas looks for new CRDs every 30 seconds."""
+        deployed.kubectl("delete", "-n", "crowded", "--ignore-not-found", QUOTA)
+        deployed.kubectl("apply", *sample)
+        deployed.kubectl("wait", "--for=jsonpath={.status.used}", "-n", "crowded", QUOTA)
+        return "pairingrequests" in str(
+            deployed.kubectl.get("-n", "crowded", QUOTA)["status"]["used"]
+        )
+
+    wait_until(counts_requests, seconds=120, interval=2)
+    folder = f"{BLUETOOTH}/namespaces/crowded/pairingrequests"
+    requests = (bluetooth("PairingRequest", f"pad-{n}", adapter=RADIO) for n in range(101))
+    *accepted, refused = (client.call("POST", folder, body).error for body in requests)
+    client.call("DELETE", folder)
+    deployed.kubectl("delete", "namespace", "crowded", "--wait=false")
+    assert not any(accepted)
+    assert "exceeded quota" in refused
 
 
 def test_the_operator_cannot_create_a_token_that_never_expires(operator: ApiClient) -> None:

@@ -35,6 +35,16 @@ subjects:
     kind: Group
     name: players
 ---
+# Each operator keeps a little of every PairingRequest and every claim in its memory, so their number is limited.
+apiVersion: v1
+kind: ResourceQuota
+metadata:
+  name: bluetooth-objects
+spec:
+  hard:
+    count/pairingrequests.bluetooth.liken.sh: "100"
+    count/resourceclaims.resource.k8s.io: "100"
+---
 # For `kubectl bluetooth` and `draplugin explain`. These kinds have no namespace, so this applies to the whole cluster.
 # Only reading: whoever can patch a Peripheral can set sharedWithNode, and then type into the node's console.
 # They can also set useCable, and then send input to another user's pod from a USB device.

@@ -172,13 +172,15 @@ class Api:
         query: Query = (),
         *,
         keep: Callable[[Object], Object] = lambda obj: obj,
+        page_size: int | None = None,
     ) -> tuple[Objects, str]:
         """Return the objects that match the selectors in `query`, and the version for a watch.
 
         `keep` converts each object before the next page is read, which can save memory.
+        `page_size` is the largest number of objects in one page, by default `PAGE_SIZE`.
         """
         items: Objects = []
-        query = [("limit", str(PAGE_SIZE)), *query]
+        query = [("limit", str(page_size or PAGE_SIZE)), *query]
         token = ""
         while True:
             page_query = [*query, ("continue", token)] if token else query

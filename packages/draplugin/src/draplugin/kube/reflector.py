@@ -23,7 +23,7 @@ import random
 from collections.abc import AsyncIterator, Callable, Mapping
 from dataclasses import dataclass
 from types import MappingProxyType
-from typing import Literal
+from typing import Any, Literal
 
 from draplugin._deprecated import with_old_names
 from draplugin.api.versions import Object
@@ -88,7 +88,8 @@ class Reflector(BackgroundTask):
     gone, unexpected, or the error's class in lower case.
 
     `keep` converts each object before it is stored in `items`. Its result must keep the name,
-    namespace, UID and resource version in the metadata.
+    namespace, UID and resource version in the metadata. `page_size` limits how many objects are in
+    memory before that conversion. Set it low if users can write large objects of this resource.
     """
 
     def __init__(
@@ -102,6 +103,7 @@ class Reflector(BackgroundTask):
         backoff: Backoff | None = None,
         rng: random.Random | None = None,
         keep: Callable[[Object], Object] | None = None,
+        page_size: int | None = None,
     ) -> None:
         self.resource = resource
         self.problem: str | None = None
@@ -117,6 +119,7 @@ class Reflector(BackgroundTask):
         self._rng = rng or random.Random()  # noqa: S311 - spreading load, not a secret
         self._backoff = backoff or Backoff(rng=self._rng)
         self._keep = keep
+        self._page_size = page_size
         self._outdated = False
         self._interruption: asyncio.Timeout | None = None
 
@@ -225,10 +228,11 @@ class Reflector(BackgroundTask):
         self.problem = None
 
     async def _list(self) -> None:
-        # `keep` is passed only if it is set, so that a subclass of Api for 0.1.0 still works.
-        keep = {} if self._keep is None else {"keep": self._keep}
+        # Only the options that are set are passed, so that an older subclass of Api still works.
+        options: dict[str, Any] = {"keep": self._keep, "page_size": self._page_size}
+        given = {name: value for name, value in options.items() if value is not None}
         items, version = await self._api.list_with_version(
-            self.resource, self._namespace, self._selectors, **keep
+            self.resource, self._namespace, self._selectors, **given
         )
         self._mark_available()
         new = {key_of(item): item for item in items}

@@ -14,6 +14,7 @@ from .metadata import Metadata, parse_address, parse_metadata
 Phase = Literal["Pending", "Open", "Paired", "Expired", "Failed"]
 DEFAULT_TTL = 86400  # seconds
 FINISHED: tuple[Phase, ...] = ("Paired", "Expired", "Failed")
+_LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 
 
 @dataclass(frozen=True, slots=True)
@@ -104,6 +105,8 @@ class PairingRequestStatus:
 class PairingRequest:
     """A parsed PairingRequest object, with which a user asks to pair a device on a radio."""
 
+    # The metadata without labels, annotations and finalizers. A tenant can make these so large that
+    # a few hundred requests would exhaust the operator's memory.
     metadata: Metadata
     # The address in `spec.adapter`; None if that is not a valid address.
     adapter: Address | None = None
@@ -115,6 +118,10 @@ class PairingRequest:
     problem: str = ""
     # The names of the members of the status that have the wrong type.
     malformed: tuple[str, ...] = ()
+    # Whether a GitOps tool manages the request, and would create it again after its deletion.
+    is_managed_by_gitops: bool = False
+    # Whether the manifest that `kubectl apply` has last applied sets `spec.device`.
+    was_applied_with_device: bool = False
 
     @classmethod
     def parse(cls, raw: RawObject) -> Self:
@@ -125,7 +132,18 @@ class PairingRequest:
         status = _recovered(status, malformed, raw)
         adapter = parse_address(spec.adapter)
         device = parse_address(spec.device)
-        return cls(metadata, adapter, device, spec, status, problem, malformed)
+        applied = (metadata.annotations or {}).get(_LAST_APPLIED, "")
+        return cls(
+            replace(metadata, labels=None, annotations=None, finalizers=None),
+            adapter,
+            device,
+            spec,
+            status,
+            problem,
+            malformed,
+            is_managed_by_gitops=metadata.is_managed_by_gitops,
+            was_applied_with_device='"device":' in applied,
+        )
 
     @property
     def finished(self) -> bool:

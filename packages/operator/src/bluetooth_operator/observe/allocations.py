@@ -13,6 +13,7 @@ from draplugin import Taint
 from draplugin.kube import RESOURCECLAIMS, Api, Change, Object, Reflector
 
 from ..kinds.resource_claim import AllocatedClaim, allocated_claim
+from .watch_selectors import TENANT_PAGE_SIZE
 
 _IDENTITY = ("name", "namespace", "uid", "resourceVersion")
 
@@ -28,7 +29,7 @@ class Allocations:
         self._node = node
         self._changed = changed
         self._claims: dict[str, AllocatedClaim] = {}
-        self.watch = Reflector(api, RESOURCECLAIMS, keep=self._keep)
+        self.watch = Reflector(api, RESOURCECLAIMS, keep=self._keep, page_size=TENANT_PAGE_SIZE)
         self.watch.subscribe(self._follow)
         self.watch.subscribe_to_lists(changed)
 

@@ -28,6 +28,7 @@ from ..kinds.peripheral import Peripheral
 from ..kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 from ..world import Cluster
 from .watch_selectors import (
+    TENANT_PAGE_SIZE,
     WHOLE_CLUSTER,
     Selection,
     Value,
@@ -174,7 +175,13 @@ class Objects:
             namespace = self._namespace if resource is SECRETS else None
             keep = partial(parse_entry, resource.kind, self._parsers[resource])
             reflector = Reflector(
-                self._api, resource, namespace, selection.labels, selection.fields, keep=keep
+                self._api,
+                resource,
+                namespace,
+                selection.labels,
+                selection.fields,
+                keep=keep,
+                page_size=TENANT_PAGE_SIZE if resource is PAIRINGREQUESTS else None,
             )
             reflector.subscribe(lambda _: self._changed())
             reflector.subscribe_to_lists(self._changed)

@@ -22,6 +22,10 @@ from ..kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 
 Value = Adapter | Peripheral | PairingRequest | StoredBond
 
+# Tenants write PairingRequests and ResourceClaims, and each can be larger than a megabyte. A whole
+# page is in memory before its objects are reduced, so these kinds are listed in small pages.
+TENANT_PAGE_SIZE = 10
+
 
 @dataclass(frozen=True, slots=True)
 class Selection:
@@ -89,7 +93,7 @@ def last_seen_on(node: str, values: Iterable[Value]) -> set[Address]:
     of_peripherals = {
         value.adapter
         for value in values
-        if isinstance(value, Peripheral) and value.adapter and value.status.node == node
+        if isinstance(value, Peripheral) and value.adapter and value.last_node == node
     }
     here = {adapter.address for adapter in adapters if adapter.status.node == node}
     return here | (of_peripherals - {adapter.address for adapter in adapters})

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from collections import Counter
+
 from ...kinds.pairing_request import PairingRequest
-from ...world import World
+from ...world import World, derived
 
 # The maximum number of requests of one namespace that are open on a node at the same time.
 MAX_OPEN = 4
@@ -14,15 +16,22 @@ def has_to_wait(world: World, request: PairingRequest) -> bool:
 
     It waits if `MAX_OPEN` other requests of the namespace on this node are open or ahead of it.
     """
-    namespace = request.metadata.namespace
-    unfinished = [
-        other
-        for other in world.objects.requests
-        if other.metadata.namespace == namespace and _is_counted(world, other)
-    ]
+    return request.metadata.uid not in _admitted(world)
+
+
+@derived
+def _admitted(world: World) -> frozenset[str]:
+    """Return the UIDs of the first `MAX_OPEN` requests of each namespace on this node."""
+    counted = [request for request in world.objects.requests if _is_counted(world, request)]
     # Open requests come first, and then the oldest requests.
-    first = sorted(unfinished, key=lambda other: other.status.phase != "Open")[:MAX_OPEN]
-    return request not in first
+    counted.sort(key=lambda request: request.status.phase != "Open")
+    places: Counter[str] = Counter()
+    admitted = set()
+    for request in counted:
+        places[request.metadata.namespace] += 1
+        if places[request.metadata.namespace] <= MAX_OPEN:
+            admitted.add(request.metadata.uid)
+    return frozenset(admitted)
 
 
 def _is_counted(world: World, request: PairingRequest) -> bool:

@@ -59,6 +59,43 @@ def test_the_plan_of_a_restore(saved, present, lines):
     assert [text[: len(line)] for text, line in zip(texts, lines, strict=True)] == lines
 
 
+OLD_RADIO = "04-00-00-00-00-01"
+
+
+def adapter(name, node="desk", reason="Powered"):
+    return item("Adapter", name) | {"status": {"node": node, "conditions": [{"reason": reason}]}}
+
+
+def plan_for_the_key_of_another_radio(adapters, replaced=()):
+    saved = secret(labels={stored.RADIO: OLD_RADIO})
+    present = secret(info="[LinkKey]\nKey=22\n", labels={stored.RADIO: RADIO})
+    return Restore(objects(saved), objects(present, *adapters), replaced=replaced).plan()
+
+
+@pytest.mark.parametrize(
+    ("adapters", "advises_replacing"),
+    [
+        pytest.param([adapter(RADIO)], False, id="the old Adapter was deleted"),
+        pytest.param([adapter(RADIO), adapter(OLD_RADIO, reason="AdapterRemoved")], False, id="unplugged"),
+        pytest.param([adapter(RADIO), item("Adapter", OLD_RADIO)], False, id="restored just now"),
+        pytest.param([adapter(RADIO), adapter(OLD_RADIO)], True, id="both radios are in use"),
+        pytest.param([adapter(OLD_RADIO)], True, id="the old radio is back"),
+    ],
+)  # fmt: skip
+def test_a_working_key_is_not_to_be_replaced_with_that_of_a_missing_radio(
+    adapters, advises_replacing
+):
+    (note,) = plan_for_the_key_of_another_radio(adapters)
+    assert f"cluster's key is for radio {RADIO}" in note
+    assert f"backup's key is for radio {OLD_RADIO}" in note
+    assert ("--replace" in note) is advises_replacing
+
+
+def test_the_plan_of_a_replacement_says_that_no_node_has_the_radio():
+    (step,) = plan_for_the_key_of_another_radio([adapter(RADIO)], replaced=[PAD])
+    assert step.text.endswith(f"is for radio {OLD_RADIO}, which no node has")
+
+
 def test_two_pairings_of_an_le_device_differ_although_it_keeps_its_identity_key():
     info = "[IdentityResolvingKey]\nKey=77\n\n[PeripheralLongTermKey]\nAuthenticated=0\nKey={}\n"
     one, same, other = (secret(info=info.format(key)) for key in ("aa", "AA", "bb"))

@@ -130,13 +130,42 @@ class Restore:
             yield Step(f"{self.verb} {what}", "create", secret)
         elif role in ("held", "spec") or has_same_key(secret, present):
             return
-        elif address in self.replaced:
-            yield Step(f"REPLACE {what}, which the cluster then loses", "replace", secret, present)
         else:
-            yield (
-                f"The cluster keeps its own version of {what}, which differs. To use the version"
-                f" in the backup, add --replace {address}."
+            yield self._other_key(name, secret, present)
+
+    def _other_key(self, name: str, secret: Object, present: Object) -> Step | str:
+        """Return the step that replaces a key with the different key of the backup, or a note.
+
+        A key works only with the radio that it was made with. So the note does not advise giving up
+        the key of a radio that is in use for the key of a radio that is gone.
+        """
+        address = stored.address(name)
+        what = _WHAT[stored.role(name)].format(address)
+        saved_radio = stored.marks(secret, "labels").get(stored.RADIO, "")
+        present_radio = stored.marks(present, "labels").get(stored.RADIO, "")
+        radios = ""
+        if saved_radio != present_radio:
+            radios = (
+                f" The cluster's key is for {self._radio(present_radio)}, and the backup's key is"
+                f" for {self._radio(saved_radio)}."
             )
+        if address in self.replaced:
+            text = f"REPLACE {what}, which the cluster then loses.{radios}".removesuffix(".")
+            return Step(text, "replace", secret, present)
+        note = f"The cluster keeps its own version of {what}, which differs.{radios}"
+        if self._is_on_a_node(present_radio) and not self._is_on_a_node(saved_radio):
+            return f"{note} So the device would stop working with the backup's key."
+        return f"{note} To use the version in the backup, add --replace {address}."
+
+    def _radio(self, name: str) -> str:
+        """Return the words for a radio in a note, which say so if no node has the radio."""
+        return f"radio {name}" if self._is_on_a_node(name) else f"radio {name}, which no node has"
+
+    def _is_on_a_node(self, radio: str) -> bool:
+        """Return whether the cluster's Adapter shows that the radio is plugged into a node."""
+        status = self.cluster.adapters.get(radio, {}).get("status", {})
+        reasons = {condition.get("reason") for condition in status.get("conditions", ())}
+        return bool(status.get("node")) and "AdapterRemoved" not in reasons
 
 
 def _object(saved: Object, present: Object | None) -> Iterator[Step | str]:

@@ -15,6 +15,7 @@ from bluezclient.testing import FakeBluez, LoopbackBroker
 from bluezclient.testing.loopback import LoopbackBus
 
 ADAPTER, DEVICE = "org.bluez.Adapter1", "org.bluez.Device1"
+_BLOCKED = {"Powered": False, "PowerState": "off-blocked"}
 _KEYS = itertools.count(1000)
 
 
@@ -38,6 +39,7 @@ class Bluetoothd(FakeBluez):
         self.root, self._broker = root, broker
         self.radios: dict[Address, int] = {}
         self.keys: dict[str, int] = {}
+        self.blocked: set[Address] = set()  # by rfkill
         self.paired: Callable[[Address, Address, int], None] = lambda *_: None
         self.removing: Callable[[Address, int], None] = lambda *_: None
         self.changed: Callable[[], None] = lambda: None
@@ -71,16 +73,35 @@ class Bluetoothd(FakeBluez):
         free = next(n for n in itertools.count() if n not in self.radios.values())
         path = f"/org/bluez/hci{self.radios.setdefault(radio, free)}"
         if self.is_running:
-            self.add_adapter(radio, self.radios[radio], powered=self.auto_enable)
+            state = _BLOCKED if radio in self.blocked else {}
+            self.add_adapter(radio, self.radios[radio], powered=self.auto_enable, **state)
             for info in sorted(self.root.glob(f"{radio.colons}/*:*/info")):
                 device = self.add_device(path, Address(info.parent.name))
                 self.keys[device] = key_in(info.read_bytes())
         return path
 
-    def unplug(self, adapter: str) -> None:
-        self.radios = {r: n for r, n in self.radios.items() if f"/org/bluez/hci{n}" != adapter}
+    def block(self, radio: Address) -> None:
+        """Block a radio with rfkill."""
+        self.blocked.add(radio)
+        if self.is_running:
+            self._abort_pairings(self.path_of(radio))
+            self.power(self.path_of(radio), False)
+            self.change(self.path_of(radio), ADAPTER, **_BLOCKED)
+
+    def unblock(self, radio: Address) -> None:
+        """Release a radio, which bluetoothd then switches on (btd_adapter_restore_powered)."""
+        self.blocked.remove(radio)
+        if self.is_running and radio in self.radios:
+            self.power(self.path_of(radio), True)
+
+    def _abort_pairings(self, adapter: str) -> None:
         for path in [path for path in self._pairing if path.startswith(f"{adapter}/")]:
             self.abort_pairing(path, "AuthenticationCanceled")
+
+    def unplug(self, adapter: str) -> None:
+        self.radios = {r: n for r, n in self.radios.items() if f"/org/bluez/hci{n}" != adapter}
+        self.blocked &= self.radios.keys()
+        self._abort_pairings(adapter)
         self._discoverers.pop(adapter, None)
         self._keeps_files = True
         super().unplug(adapter)

@@ -219,6 +219,15 @@ class Fleet:
             self.server.create(SECRETS, bond)
         self.server.delete(SECRETS, name)
 
+    def replace_secret(self, saved: Any) -> None:
+        """Do what `kubectl bluetooth restore --replace` does with the Secret of a backup."""
+        metadata = saved["metadata"]
+        annotations = metadata["annotations"] | {
+            names.PAIRING_ANNOTATION: str(len(self.server.log))
+        }
+        body = saved | {"metadata": metadata | {"annotations": annotations}}
+        self.server.put("Secret", metadata["name"], body)
+
     def status(self, kind: str, name: str) -> dict[str, Any]:
         return self.server.stored.get((kind, name), {}).get("status", {})
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import itertools
 import json
 import math
 import random
@@ -54,6 +55,7 @@ class Walk:
         self.snapshots: list[tuple[Any, dict[Address, int]]] = []
         self.backups: list[list[tuple[Any, Any]]] = []
         self.revived: set[str] = set()  # a backup has brought a part of these back
+        self._new_radios = itertools.count()
         self.by_user: list[Any] = []  # the versions of Secrets that a user has written
 
     async def run(self) -> None:
@@ -71,12 +73,14 @@ class Walk:
                 await getattr(self, name)(node, radio, pad)
                 await asyncio.sleep(rng.choice(PAUSES))
                 self.guard.check()
+            await self._check_deletions_with_the_faults()
             await self._heal()
             self.guard.check()
             self._check_history()
             self._check_keys()
             self._check_pods()
             await self._check_the_end()
+            await self._check_that_all_can_be_unpaired()
         finally:
             for task in self.tasks:
                 task.cancel()
@@ -216,6 +220,43 @@ class Walk:
 
     async def move_radio(self, _: Node, radio: Address, __: Pad) -> None:
         self.fleet.move(radio, self.rng.choice(self.fleet.nodes))
+
+    async def replace_radio(self, node: Node, radio: Address, pad: Pad) -> None:
+        """Throw the pad's radio away, pair the pad with a new one, and delete the old Adapter."""
+        fleet = self.fleet
+        old = pad.radio if pad.radio in fleet.radios else radio
+        node = fleet.node_of(old) or node
+        new = Address(f"04:00:00:00:01:{next(self._new_radios):02X}")
+        await self.save()
+        fleet.radios[fleet.radios.index(old)] = new
+        fleet.move(old, None)
+        fleet.move(new, node)
+        await asyncio.sleep(5)
+        await self._pair_and_wait(node, new, pad)
+        await self.delete_adapter(node, old, pad)
+
+    async def restore_old_key(self, node: Node, radio: Address, pad: Pad) -> None:
+        """Replace a radio, and then the pad's key with that of any backup, as with --replace."""
+        await self.replace_radio(node, radio, pad)
+        backup = self.rng.choice(self.backups)
+        name = secret_of(pad)
+        saved = [body for _, body in backup if body["metadata"]["name"] == name]
+        is_replaceable = self.fleet.stored_key(pad) and not self.fleet.is_being_unpaired(pad)
+        if saved and is_replaceable and secret_key(saved[0]) != self.fleet.stored_key(pad):
+            self.revoked[pad.address] = pad.key
+            self.guard.given_up.add(pad.key)
+            self.guard.restored_blocked.discard(pad.address)
+            self.revived.add(pad.address.dashes)
+            self.fleet.replace_secret(saved[0])
+            self.by_user.append(self.server.stored["Secret", name])
+            await self._create(self.rng.choice(([], backup)))
+
+    async def block_radio(self, _: Node, radio: Address, pad: Pad) -> None:
+        """Block the pad's radio with rfkill until the end of the walk, or release it."""
+        radio = pad.radio or radio
+        if node := self.fleet.node_of(radio):
+            is_blocked = radio in node.bluetoothd.blocked
+            (node.bluetoothd.unblock if is_blocked else node.bluetoothd.block)(radio)
 
     async def stranger(self, node: Node, *_: object) -> None:
         """An old kernel accepts a pairing without asking."""
@@ -380,6 +421,13 @@ class Walk:
         self._repair()
         await asyncio.sleep(SETTLE)
         self.guard.check()
+        await self._evict()
+        # A radio that is still blocked must not delay a deletion.
+        assert not self._unexplained_deletions()
+        for node in self.fleet.nodes:
+            for radio in list(node.bluetoothd.blocked):
+                node.bluetoothd.unblock(radio)
+                await asyncio.sleep(SETTLE)
         if self.fleet.held():
             # `adopt` refuses while an unpairing runs, and an unpairing waits for these pods.
             await self._evict()
@@ -401,6 +449,39 @@ class Walk:
             if kind == "PairingRequest"
             and found.get("status", {}).get("phase", "Open") in ("Pending", "Open")
         ]
+
+    def _unexplained_deletions(self) -> dict[str, str]:
+        """The message of each deleted Peripheral that does not name what it waits for."""
+        messages = {
+            pad.address.dashes: self.fleet.condition("Peripheral", pad.address.dashes, "Ready").get(
+                "message", ""
+            )
+            for pad in self.fleet.pads
+            if self.fleet.is_being_unpaired(pad)
+        }
+        causes = ("claims have to end", "needs bluetoothd", "keeps failing", "as a held key")
+        return {
+            name: text for name, text in messages.items() if not any(it in text for it in causes)
+        }
+
+    async def _check_deletions_with_the_faults(self) -> None:
+        """While a bluetoothd is broken, each deletion ends or names what it waits for."""
+        if any(node.bluetoothd.is_broken for node in self.fleet.nodes):
+            for node in self.fleet.nodes:
+                node.network.errors.clear()
+            await asyncio.sleep(SETTLE)
+            assert not self._unexplained_deletions()
+
+    async def _check_that_all_can_be_unpaired(self) -> None:
+        """Whatever has happened, a deletion ends, even if rfkill then blocks the radio."""
+        for node in self.fleet.nodes:
+            for radio in node.bluetoothd.radios:
+                if self.rng.random() < 0.3:
+                    node.bluetoothd.block(radio)
+        for pad in self.fleet.pads:
+            await self.unpair(self.fleet.nodes[0], self.fleet.radios[0], pad)
+        await until(lambda: not any(map(self.fleet.has_peripheral, self.fleet.pads)), 120)
+        assert [pad.address for pad in self.fleet.pads if self.fleet.has_peripheral(pad)] == []
 
     def _check_history(self) -> None:
         newest: dict[str, int] = {}
@@ -440,6 +521,7 @@ class Walk:
             assert not (peripheral and "deletionTimestamp" in peripheral["metadata"]), "it hangs"
             identities = (b"", *self.guard.given_up, *fleet.stored_identities().values())
             assert pad.identity in identities, f"the identity key for {pad.address} is not saved"
+            self._check_ready(pad)
             if pad.key <= self.revoked.get(pad.address, 0):
                 if pad.address.dashes in self.revived:
                     continue
@@ -452,6 +534,12 @@ class Walk:
             assert peripheral or not fleet.is_usable(pad), f"{pad.address} is usable and unknown"
         for node in fleet.nodes:
             self._check_disk(node)
+
+    def _check_ready(self, pad: Pad) -> None:
+        secret = self.server.stored.get(("Secret", secret_of(pad)))
+        if self.fleet.condition("Peripheral", pad.address.dashes, "Ready").get("status") == "True":
+            radio = Address(secret["metadata"]["labels"][names.ADAPTER_LABEL])
+            assert self.fleet.node_of(radio), f"{pad.address} is Ready, but no node has its radio"
 
     def _was_deleted_since(self, pad: Pad) -> bool:
         """A deletion that waited for a node also ends a pairing that was made meanwhile."""
@@ -511,6 +599,9 @@ WEIGHTS = {
     "release": 1,
     "unplug": 1,
     "move_radio": 3,
+    "replace_radio": 1,
+    "restore_old_key": 1,
+    "block_radio": 2,
     "stranger": 1,
     "save": 1,
     "restore_datastore": 2,

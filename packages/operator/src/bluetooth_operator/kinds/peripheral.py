@@ -100,3 +100,12 @@ class Peripheral:
         return cls(
             address_named(metadata), adapter, metadata, spec, status, problem, malformed, liken
         )
+
+    @property
+    def last_node(self) -> str:
+        """The node on which the radio in the Peripheral's label was last seen; empty if unknown.
+
+        After the label has changed, `status.node` is still the node of the previous radio.
+        """
+        is_of_this_radio = parse_address(self.status.adapter) in (None, self.adapter)
+        return self.status.node if is_of_this_radio else ""

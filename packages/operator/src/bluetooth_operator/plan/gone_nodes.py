@@ -17,6 +17,7 @@ from ..kinds.adapter import Adapter
 from ..kinds.conditions import condition, rfc3339
 from ..kinds.pairing_request import PairingRequest
 from ..kinds.peripheral import Peripheral
+from ..kinds.reasons import Reason
 from ..kinds.resources import ADAPTERS
 from ..world import World
 from . import peripherals
@@ -107,8 +108,12 @@ def _peripheral(world: World, peripheral: Peripheral, radio: Address) -> Iterato
         if is_being_unpaired(world, peripheral.address) and not is_pairing:
             yield FinishUnpairing(peripheral.metadata)
         return
-    problem = adapters.operator_gone(world.abandoned_adapters()[radio])
+    node = world.abandoned_adapters()[radio]
+    problem = adapters.operator_gone(node) if node else _radio_of_a_backup(radio)
     known = peripheral.status
+    if known.adapter not in ("", radio.dashes):
+        # The key of another radio has replaced the key that this status describes.
+        known = replace(known, adapter=radio.dashes, node=node, bonded=False)
     changed = {"Ready": condition("Ready", False, *problem)}
     if known.connected:
         # Connected is changed only for a device that was connected. The reason of an earlier
@@ -117,5 +122,14 @@ def _peripheral(world: World, peripheral: Peripheral, radio: Address) -> Iterato
         known = replace(known, connected=False, last_connected_at=rfc3339(world.now))
         known = replace(known, last_battery=recorded_battery(known, world.now))
     conditions = [changed.get(old.type, old) for old in known.conditions]
+    conditions = conditions or [changed["Ready"]]
     for write in peripherals.write(world, peripheral, known, conditions):
         yield replace(write, marks_block=not peripheral.spec.trusted)
+
+
+def _radio_of_a_backup(radio: Address) -> tuple[Reason, str]:
+    """Return the reason and the message for a device whose radio no node has ever reported."""
+    return Reason.ADAPTER_REMOVED, (
+        f"The key of the device belongs to radio {radio.dashes}, which no node has. It was restored"
+        " from a backup. Plug that radio into a node, or pair the device again."
+    )

@@ -39,7 +39,7 @@ from .controllers.controller import Controller, controllers, is_reachable, last_
 from .controllers.descriptions import classes_of, input_kind_of
 from .controllers.devices_delaying_restart import devices_in_use
 from .controllers.le_repairs import has_failed
-from .controllers.unpairing import is_being_unpaired, unpair
+from .controllers.unpairing import is_being_unpaired, obstacle_of_unpairing, unpair
 from .events import peripheral_events
 from .keys.pairing_records import is_pairing, open_requests, pairing_record_of
 from .radios.faults import not_responding
@@ -61,11 +61,15 @@ def peripherals(world: World) -> Iterator[Action]:
             yield from _served(world, controller)
     listed = {controller.address for controller in controllers(world)} | world.objects.unread
     for address, peripheral in world.objects.peripherals.items():
-        # If an unlisted device still has a Secret, it has moved to another radio. The operator of
-        # that radio changes the label of the Peripheral.
-        is_left = address not in listed and address not in world.objects.bonds
-        if is_left and peripheral.adapter in world.owned_adapters():
+        if address in listed or peripheral.adapter not in world.owned_adapters():
+            continue
+        stored = world.objects.bonds.get(address)
+        if stored is None:
             yield from _without_bond(world, peripheral)
+        elif stored.adapter != peripheral.adapter:
+            # The key belongs to another radio. If no node has that radio, as after the restore of
+            # an old backup, only this operator can hand the Peripheral over to the leader.
+            yield from _adopt(world, Controller(stored.adapter, address, None, stored), peripheral)
 
 
 def _served(world: World, controller: Controller) -> Iterator[Action]:
@@ -122,16 +126,17 @@ def _unpair(world: World, peripheral: Peripheral, controller: Controller) -> Ite
     """Yield the status update of a deleted Peripheral, and the next step of its unpairing."""
     conditions = conditions_of(world, peripheral, controller)
     yield from write(world, peripheral, _base_status(world, peripheral, controller), conditions)
-    yield from unpair(world, peripheral, controller)
+    starting = is_starting(world, controller.adapter)
+    yield from unpair(world, peripheral, controller, radio_is_starting=starting)
 
 
 def _unpairing(world: World, controller: Controller) -> str:
-    """Return the message for a device that is being unpaired, with the claims that delay this."""
+    """Return the message for a device that is being unpaired, with the cause of any delay."""
     claims = ", ".join(
         sorted(str(claimed.claim) for claimed in world.claims_on(controller.address))
     )
     if not claims:
-        return "The device is being unpaired."
+        return f"The device is being unpaired. {obstacle_of_unpairing(world, controller)}".strip()
     message = f"The device is in use. The pods that use these claims have to end: {claims}."
     return message if world.taints_supported else f"{message} {HOW_TO_RESTART}"
 

@@ -8,7 +8,15 @@ from bluezclient import Address
 
 from ...kinds.peripheral import Peripheral
 from ...world import World
-from ..actions import Action, Disconnect, FinishUnpairing, ObservedVersions, SetTrusted, Unpair
+from ..actions import (
+    Action,
+    Disconnect,
+    FinishUnpairing,
+    ObservedVersions,
+    SetBlocked,
+    SetTrusted,
+    Unpair,
+)
 from ..keys.bond_states import BondState, bond_states
 from .controller import Controller
 
@@ -26,13 +34,20 @@ def is_being_unpaired(world: World, address: Address) -> bool:
     )
 
 
-def unpair(world: World, peripheral: Peripheral, controller: Controller) -> Iterator[Action]:
+def unpair(
+    world: World, peripheral: Peripheral, controller: Controller, *, radio_is_starting: bool = False
+) -> Iterator[Action]:
     """Yield the next action that unpairs the device of a deleted Peripheral, if one is possible.
 
     The device is made untrusted first, because a trusted LE device is connected again at once, and
     a HIDP device comes straight back. Then the device is disconnected, so that the taint evicts the
     pods that use it. When their claims are released, the bond is removed from bluetoothd. The
     Secret and the finalizer are removed last.
+
+    bluetoothd removes no bond while its radio is off, for example because rfkill blocks it. The
+    unpairing then ends without that step, as for an unplugged radio, and `storage.key_actions`
+    removes the bond later. The device is blocked first, because bluetoothd itself switches a radio
+    on when rfkill releases it (BlueZ, btd_adapter_restore_powered), even without the operator.
 
     If the device may have been paired again after the deletion, bluetoothd's key may be the only
     copy of a valid key. The unpairing then waits until that key is saved in a separate Secret, for
@@ -52,7 +67,32 @@ def unpair(world: World, peripheral: Peripheral, controller: Controller) -> Iter
         yield Disconnect(adapter, address)
     elif world.claims_on(address) or state is BondState.DOUBTFUL:
         return
-    elif device is not None and device.bonded and state is not BondState.HELD:
+    elif device is None or not device.bonded or state is BondState.HELD:
+        yield FinishUnpairing(peripheral.metadata)
+    elif not _is_off(world, adapter):
         yield Unpair(adapter, address, ObservedVersions.of(world, address))
+    elif radio_is_starting:
+        return
+    elif not device.blocked:
+        yield SetBlocked(adapter, address, True)
     else:
         yield FinishUnpairing(peripheral.metadata)
+
+
+def _is_off(world: World, adapter: Address) -> bool:
+    radio = world.radios().get(adapter)
+    return radio is not None and not radio.powered
+
+
+def obstacle_of_unpairing(world: World, controller: Controller) -> str:
+    """Return which fault keeps `unpair` from going on, or "" if none is known."""
+    if not world.bluez.available:
+        return f"That needs bluetoothd. {world.bluetoothd_problem}"
+    key = (controller.adapter, controller.address)
+    calls = (SetTrusted(*key, False), Disconnect(*key), SetBlocked(*key, True), Unpair(*key))
+    for call in calls:
+        if failure := world.failures.get(call.target):
+            return f"A call to bluetoothd keeps failing: {failure}. The operator tries again."
+    if bond_states(world).get(key) is BondState.DOUBTFUL:
+        return "Its key may be from a later pairing, so it is first saved as a held key."
+    return ""

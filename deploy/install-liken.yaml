@@ -129,6 +129,7 @@ rules:
   - apiextensions.k8s.io
   resourceNames:
   - adapters.bluetooth.liken.sh
+  - pairingrequests.bluetooth.liken.sh
   - peripherals.bluetooth.liken.sh
   resources:
   - customresourcedefinitions

@@ -61,9 +61,10 @@ rules:
     resources: [adapters/status, peripherals/status, pairingrequests/status]
     verbs: [patch]
   # To tell the deletion of one object from an uninstallation, which must not unpair any device.
+  # doctor also compares them with the operator's release.
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
-    resourceNames: [adapters.bluetooth.liken.sh, peripherals.bluetooth.liken.sh]
+    resourceNames: [adapters.bluetooth.liken.sh, pairingrequests.bluetooth.liken.sh, peripherals.bluetooth.liken.sh]
     verbs: [get]
   # Events are in the namespace of their object. get and patch increase the count of a repeated event.
   - apiGroups: [events.k8s.io]

@@ -41,6 +41,7 @@ ALLOWED: list[Permission] = [
     ("get list create patch", "coordination.k8s.io", "leases", "*", SYSTEM),
     ("get create patch", "events.k8s.io", "events", "*", ALL),
     ("get", EXTENSIONS, "customresourcedefinitions", "adapters.bluetooth.liken.sh", ALL),
+    ("get", EXTENSIONS, "customresourcedefinitions", "pairingrequests.bluetooth.liken.sh", ALL),
     ("get", EXTENSIONS, "customresourcedefinitions", "peripherals.bluetooth.liken.sh", ALL),
     ("get", "", "namespaces", SYSTEM, SYSTEM),
 ]

@@ -79,6 +79,25 @@ def cluster(facts: Facts) -> Iterator[Finding]:
     yield not_visible(gate, FROM_OUTSIDE)
 
 
+def crds(facts: Facts) -> Iterator[Finding]:
+    """Check that the CustomResourceDefinitions know every field of this operator."""
+    if facts.cluster is None or facts.cluster.node is None:
+        return  # The check `cluster` says why.
+    missing = facts.cluster.missing_fields
+    if missing is None:
+        yield not_visible("Whether the CRDs are as new as the operator.")
+    elif missing:
+        more = f" and {len(missing) - 1} more fields" if len(missing) > 1 else ""
+        text = (
+            "The CRDs are older than the operator, so the status of its objects can be outdated."
+            f" They lack {missing[-1]}{more}. With Helm, upgrade with the value crds=true."
+            " Otherwise run this in the clone from which you have installed:"
+        )
+        yield problem_finding(text, "kubectl apply --server-side -f deploy/crds.yaml")
+    else:
+        yield ok("The CRDs are as new as the operator.")
+
+
 def cdi(facts: Facts) -> Iterator[Finding]:
     """Check that CDI, which gives devices to pods, is enabled in the container runtime."""
     node = (facts.cluster and facts.cluster.node) or {}
@@ -185,7 +204,7 @@ CHECKS = (
         other_daemons,
         apparmor,
     ),
-    *(cluster, cdi, relay, operator, udev),
+    *(cluster, crds, cdi, relay, operator, udev),
 )
 
 

@@ -30,6 +30,7 @@ from ..kinds.reasons import Reason
 from ..kinds.resources import ADAPTERS
 from ..settings import files as settings
 from .containerd import CdiOption, read_cdi
+from .schemas import read_missing_fields
 
 DEADLINE = 5.0  # seconds, for the relay and for each call to bluetoothd or the API server
 UDEV_RULE = "run/udev/rules.d/72-bluetooth.liken.sh.rules"
@@ -94,6 +95,8 @@ class Cluster:
     unused: frozenset[Address] = frozenset()
     # The radios of this node that the operator is resetting or trying to switch on.
     failing: frozenset[Address] = frozenset()
+    # The fields of this operator that the CRDs lack; None if the CRDs cannot be read.
+    missing_fields: tuple[str, ...] | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -183,6 +186,7 @@ async def _cluster(config: Config) -> Cluster | None:
                 node=node,
                 unused=frozenset(adapter.address for adapter in adapters if adapter.spec.unused),
                 failing=frozenset(adapter.address for adapter in adapters if _is_failing(adapter)),
+                missing_fields=await read_missing_fields(api),
             )
     except NotConfigured:
         return None

@@ -48,6 +48,16 @@ spec:
             summary: >-
               The relay on node {{ $labels.node }} does not answer. Pods there receive no input.
             runbook: docs/how-to/alerts.md#bluetoothrelaydown
+        - alert: BluetoothApiServerLost
+          expr: bluetooth_api_server_up == 0
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: >-
+              The operator on node {{ $labels.node }} cannot use the API server, so it neither pairs,
+              blocks nor unpairs controllers.
+            runbook: docs/how-to/alerts.md#bluetoothapiserverlost
         - alert: BluetoothDriverNotRegistered
           expr: draplugin_registered{driver="bluetooth.liken.sh"} == 0
           for: 10m

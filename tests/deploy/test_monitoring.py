@@ -30,6 +30,7 @@ CASES = (
     ("BluetoothNodeProblem", 'bluetooth_node_problem{reason="NoAdapter"}', "1x30", "1x5"),
     ("BluetoothRadioHung", 'bluetooth_adapter_hangs_total{adapter="A"}', "0x9 1x20", "1x30"),
     ("BluetoothRelayDown", "bluetooth_relay_up", "0x30", "0x4 1x25"),
+    ("BluetoothApiServerLost", "bluetooth_api_server_up", "0x30", "0x4 1x25"),
     (
         "BluetoothDriverNotRegistered",
         'draplugin_registered{driver="bluetooth.liken.sh"}',

@@ -151,6 +151,7 @@ async def test_what_follows_a_failed_renewal(start, error, wait: int, api_reacha
     one.network.errors.append(error)
     await asyncio.sleep(1)
     assert one.node_lease.api_reachable == api_reachable
+    assert not one.node_lease.is_renewed
     await asyncio.sleep(60)
     assert one.changes == [(wait, ["one"])]
 

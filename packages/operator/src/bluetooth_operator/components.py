@@ -145,6 +145,7 @@ class Components:
             failures=self.dispatcher.runner.failures(),
             found_bonds=self._found_bonds,
             api_reachable=self.node_lease.api_reachable,
+            is_lease_renewed=self.node_lease.is_renewed,
             is_loading=self._storage.is_loading,
             kernel_radios=self._kernel_radios(),
             loads=self._storage.loads,

@@ -171,6 +171,12 @@ METRICS: tuple[tuple[str, str, tuple[str, ...], Callable[[World], Samples]], ...
         _unlabelled(lambda world: world.relay is not None),
     ),
     (
+        "bluetooth_api_server_up",
+        "1 if the API server has accepted the last renewal of the node's Lease",
+        (),
+        _unlabelled(lambda world: world.is_lease_renewed),
+    ),
+    (
         "bluetooth_device_taints_supported",
         "0 if the API server drops the taints of devices",
         (),

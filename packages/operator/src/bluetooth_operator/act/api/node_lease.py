@@ -63,7 +63,8 @@ class NodeLease:
     the Lease on the server is known to list. Each renewal also runs one round of the leader
     election. There are three callbacks:
 
-    * `changed` is called when `receipts`, `api_reachable` or the result of the election changes.
+    * `changed` is called when `receipts`, `api_reachable`, `is_renewed` or the result of the
+      election changes.
     * `returned` is called when the cached objects may be outdated: when the API server answers
       again after an outage, or when the Lease is not as this operator last wrote it.
     * `renewed` is called with False after each successful write of the Lease. After a write that
@@ -92,6 +93,8 @@ class NodeLease:
         self._was_away = False
         self.leadership = Leadership(api, namespace, node, changed)
         self.api_reachable = False
+        # Whether the last renewal succeeded. Unlike `api_reachable`, this is false after a refusal.
+        self.is_renewed = False
         self._report = renewed
         self._version: Version | None = None
         self._desired: frozenset[str] | None = None
@@ -122,8 +125,10 @@ class NodeLease:
             try:
                 await self._renew()
             except (ApiError, TimeoutError) as error:
+                self._set_renewed(False)
                 await asyncio.sleep(self._failed(error))
                 continue
+            self._set_renewed(True)
             with suppress(TimeoutError):
                 async with asyncio.timeout(RENEW_EVERY):
                     await self._due.wait()
@@ -196,6 +201,11 @@ class NodeLease:
         self._was_away = is_away
         retry_after = error.retry_after if isinstance(error, ApiError) else None
         return min(max(RETRY_AFTER if is_away else RENEW_EVERY, retry_after or 0), GONE_AFTER)
+
+    def _set_renewed(self, is_renewed: bool) -> None:
+        if is_renewed != self.is_renewed:
+            self.is_renewed = is_renewed
+            self._changed()
 
     def _set_reachable(self, api_reachable: bool) -> None:
         if api_reachable and self._was_away:

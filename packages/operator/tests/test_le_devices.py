@@ -101,7 +101,7 @@ def test_the_kernel_is_told_again_when_a_device_works_after_it_has_refused_its_k
     )
     working = world_of(build, {"services_resolved": True})
     watch = LeFaultWatch(lambda _: {})
-    seen = [watch.observe(world.bluez, 0) for world in (working, refused, working, working)]
+    seen = [watch.observe(world.bluez, 0, 0) for world in (working, refused, working, working)]
     assert [faults.returns_after_refusal.get(KEY, 0) for faults in seen] == [0, 0, 1, 1]
 
 
@@ -276,8 +276,8 @@ FAULTS = {
 def test_only_evidence_leads_to_a_repair(build, device, links, seconds, reason, repair):
     world = world_of(build, device, prepared=(build.claim(nodes=[build.mirror(REMOTE_NODE)]),))
     watch = LeFaultWatch(lambda _: {RADIO: links} if links else {})
-    watch.observe(world.bluez, build.now - seconds)
-    world = replace(world, le_faults=watch.observe(world.bluez, build.now))
+    watch.observe(world.bluez, build.now - seconds, build.now - seconds)
+    world = replace(world, le_faults=watch.observe(world.bluez, build.now, build.now))
     assert (conditions(world)["Ready"][1], list(le_repairs(world))) == (reason, repair)
     assert not any(world.le_faults.failures.values())
     assert not (repair and devices_in_use(world)), "a dead link keeps nothing waiting"
@@ -288,7 +288,7 @@ def test_the_kernel_is_told_again_after_a_cancelled_attempt_and_after_a_dead_lin
     steps = [(off, 0), (off, 1), (on, 1), (on, 1), (off, 1), (off, 1)]
     links = iter(Links(cancelled=cancelled) for _, cancelled in steps)
     watch = LeFaultWatch(lambda _: {RADIO: next(links)})
-    seen = [watch.observe(bluez, now) for now, (bluez, _) in enumerate(steps)]
+    seen = [watch.observe(bluez, now, now) for now, (bluez, _) in enumerate(steps)]
     assert [faults.failures[RADIO] for faults in seen] == [0, 1, 1, 1, 2, 2]
     assert [faults.next_check_at for faults in seen] == [None, None, 3, 4, None, None]
 
@@ -298,9 +298,11 @@ def test_a_radio_is_reset_less_and_less_often(build):
     watch = LeFaultWatch(lambda _: links)
     for _ in range(3):
         links[RADIO] = ATTEMPT
-        waits.append(next(now for now in range(999) if watch.observe(bluez, now).stalled_radios))
+        waits.append(
+            next(now for now in range(999) if watch.observe(bluez, now, now).stalled_radios)
+        )
         links[RADIO] = Links()
-        watch.observe(bluez, 0)
+        watch.observe(bluez, 0, 0)
     assert waits == [45, 90, 180]
 
 

@@ -25,6 +25,10 @@ class Clock:
         self._steady = steady
         self._difference = time_of_day() - steady()
 
+    def steady(self) -> float:
+        """Return the seconds of the monotonic clock, for durations within this process."""
+        return self._steady()
+
     def now(self, *, ignore_steps: bool) -> float:
         """Return the current time in seconds since the epoch.
 

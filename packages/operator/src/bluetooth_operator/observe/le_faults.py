@@ -64,10 +64,12 @@ class LeFaultWatch:
         """Stop watching the kernel's connections on all radios."""
         self._read(frozenset())
 
-    def observe(self, bluez: State, now: float) -> LeFaults:
+    def observe(self, bluez: State, now: float, steady: float) -> LeFaults:
         """Read the kernel's connections, and return the current faults of bonded LE input devices.
 
-        `bluez` is the state of bluetoothd, and `now` is in seconds since the epoch.
+        `bluez` is the state of bluetoothd, and `now` is in seconds since the epoch. Durations
+        are measured with the monotonic time `steady`. Otherwise a step of the system time, as at a
+        Raspberry Pi's first synchronisation, would make a normal attempt look like a stalled one.
         """
         powered = {radio.address for radio in bluez.adapters.values() if radio.powered}
         devices = [
@@ -88,12 +90,12 @@ class LeFaultWatch:
         )
         connecting = (device for device, kernel in shown if device.address in kernel.connecting)
         unencrypted = (device for device, kernel in shown if _is_unencrypted(device, kernel))
-        self._lost = _since(lost, self._lost, now)
-        self._unencrypted = _since(unencrypted, self._unencrypted, now)
-        self._connecting = _since(connecting, self._connecting, now)
-        stale_links = _lasting(self._lost, STALE_AFTER, now)
-        stale_links |= _lasting(self._unencrypted, UNENCRYPTED_AFTER, now)
-        waits = {key: now - since for key, since in self._connecting.items()}
+        self._lost = _since(lost, self._lost, steady)
+        self._unencrypted = _since(unencrypted, self._unencrypted, steady)
+        self._connecting = _since(connecting, self._connecting, steady)
+        stale_links = _lasting(self._lost, STALE_AFTER, steady)
+        stale_links |= _lasting(self._unencrypted, UNENCRYPTED_AFTER, steady)
+        waits = {key: steady - since for key, since in self._connecting.items()}
         stalled_radios = frozenset(
             key[0] for key, wait in waits.items() if wait >= self._stall_timeout(key[0])
         )
@@ -151,4 +153,4 @@ def _since(
     devices: Iterable[Device], known: Mapping[BondKey, float], now: float
 ) -> Mapping[BondKey, float]:
     """Return since when each device has been in a state: its time in `known`, or else `now`."""
-    return {device.key: min(known.get(device.key, now), now) for device in devices}
+    return {device.key: known.get(device.key, now) for device in devices}

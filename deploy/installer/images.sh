@@ -54,10 +54,16 @@ choose_tag() {
 # Fails if the tag names another source than this clone's, and an image would have to be built. A
 # rollback would otherwise install the new code under the old tag.
 check_given_tag() {
-    echo "$tag" | grep -Eqx '[0-9]+[.][0-9]+[.][0-9]+-[0-9a-f]{10}(-r[0-9]{14})?' || return 0
-    [ "${tag%-r*}" != "$source_tag" ] && [ -n "$(missing_images)" ] || return 0
     release=${tag%%-*}
     commit=$(sed -n "s/^| $release | \([0-9a-f]*\) |.*/\1/p" packages/UPGRADING.md)
+    if [ "$tag" = "$release" ]; then
+        # A bare version is the user's own name, unless it is that of an earlier release.
+        [ -n "$commit" ] && [ "$tag" != "$(manifest_tag)" ] || return 0
+    else
+        echo "$tag" | grep -Eqx '[0-9]+[.][0-9]+[.][0-9]+-[0-9a-f]{10}(-r[0-9]{14})?' || return 0
+        [ "${tag%-r*}" != "$source_tag" ] || return 0
+    fi
+    [ -n "$(missing_images)" ] || return 0
     fail "this node lacks images with the tag $tag, and this clone cannot build them. They were built from \
 version $release, and the source in this clone is $source_tag.
 Check out the commit that they were built from, without local changes, and run this command again.\

@@ -33,7 +33,9 @@ def install(tmp_path):
     return run
 
 
-@pytest.mark.parametrize("tag", [OWN, REBUILT, "mine", "1.0.0", f"{OLD}-mine", "v1-bbbbbbbbbb"])
+@pytest.mark.parametrize(
+    "tag", [OWN, REBUILT, "mine", "0.9.0", "1.0.0", f"{OLD}-mine", "v1-bbbbbbbbbb"]
+)
 def test_a_tag_of_this_source_or_of_the_users_choice_is_built(install, tag):
     assert install(f"tag={tag}").count("imported") == 3
 
@@ -41,6 +43,7 @@ def test_a_tag_of_this_source_or_of_the_users_choice_is_built(install, tag):
 @pytest.mark.parametrize(
     ("tag", "advice"),
     [
+        ("0.4.0", "For release 0.4.0, run: git checkout f1e5d935"),
         (OLD, "For release 0.4.0, run: git checkout f1e5d935"),
         (f"{OLD}-r20270101000000", "For release 0.4.0, run: git checkout f1e5d935"),
         ("0.9.0-bbbbbbbbbb", "without local changes, and run this command again."),

@@ -30,7 +30,7 @@ def added(udev_rule):
 
     def read():
         subprocess.run(["udevadm", "settle"], check=True)
-        while event := monitor.poll(0):
+        while (event := monitor.poll(0)) is not None:
             if event.action == "add" and event.device_node:
                 hidden[Path(event.device_node).name] = PROPERTY in event.properties
         return hidden

@@ -160,8 +160,12 @@ import() {
 # Also tags an image with the name that deploy/ and the Helm chart use, because a user may apply
 # these manifests later.
 add_second_name() {
-    if [ "$runtime" = crio ]; then podman tag "$1" "$2"
-    elif [ "$1" != "$2" ]; then store tag --force "$1" "$2" >/dev/null
+    if [ "$runtime" = crio ]; then
+        podman tag "$1" "$2"
+    elif [ "$1" != "$2" ]; then
+        store tag --force "$1" "$2" >/dev/null
+        # The ctr of containerd 1.7 copies the labels, and only names that a pod uses are pinned.
+        store label "$2" "$PIN=" >/dev/null
     fi
 }
 

@@ -95,7 +95,7 @@ async def test_the_operator_stays_below_its_limit_with_the_large_objects_of_a_te
             # Kubernetes allows 256 KiB of annotations.
             metadata = {"name": f"large-{number}", "namespace": room}
             metadata["annotations"] = {"note": secrets.token_hex(125_000)}
-            await client.create(resource, {"metadata": metadata, "spec": spec})
+            await client.apply(resource, {"metadata": metadata, "spec": spec})
     try:
         for moment in ("while it runs", "after its start"):
             await until(

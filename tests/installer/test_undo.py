@@ -102,6 +102,7 @@ def test_undo_restores_what_the_first_preparation_has_found(node, found):
 @pytest.mark.long("installer")
 def test_a_node_that_was_prepared_without_a_record_gets_a_running_service(node):
     node.write("etc/modules-load.d/bluetooth.liken.sh.conf")
+    node.write("class/rfkill/rfkill1/soft", "0\n")  # that preparation has unblocked the radio
     node.succeed(f"systemctl mask --now bluetooth.service; {PREPARE}; ./install undo")
     assert node.bluetooth() == {"active"}
 

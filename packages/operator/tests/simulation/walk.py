@@ -431,8 +431,15 @@ class Walk:
         if self.fleet.held():
             # `adopt` refuses while an unpairing runs, and an unpairing waits for these pods.
             await self._evict()
+            decided = set(self.fleet.held().values())
+            stranded = {pad.key for pad in self.fleet.pads if pad.radio not in self.fleet.radios}
             self._decide_about_held_keys()
             await asyncio.sleep(SETTLE)
+            if decided & stranded and not decided & set(self.fleet.held().values()):
+                # The user has adopted the key of a radio that was thrown away. A node then holds
+                # the key that this has replaced, instead of deleting it.
+                self._decide_about_held_keys()
+                await asyncio.sleep(SETTLE)
             assert not self.fleet.held(), "a key is held again"
         await self._evict()
 

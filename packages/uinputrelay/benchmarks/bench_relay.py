@@ -24,7 +24,15 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from statistics import median
 
-from uinputrelay import AbsInfo, Axis, DesiredNode, DesiredPeripheral, DesiredState, Snapshot
+from uinputrelay import (
+    AbsInfo,
+    Axis,
+    DesiredNode,
+    DesiredPeripheral,
+    DesiredState,
+    ReservedNumber,
+    Snapshot,
+)
 from uinputrelay.engine import Engine
 from uinputrelay.forwarding._thread import COMPILED
 from uinputrelay.inputs._ownership import Selection
@@ -49,8 +57,17 @@ SNAPSHOT = Snapshot(
     types={0: (), 1: (304,), 3: (0, 1), 4: (4,)}, absinfo={0: STICK, 1: STICK},
 )  # fmt: skip
 # "dead zone" is uinputrelay with an axis whose events it has to change. "watched" has an
-# idle timeout.
-PYTHON_RELAYS = ("uinputrelay", "dead zone", "watched", "objects")
+# idle timeout. "translated" is a DualSense that feeds the mirror of another model.
+PYTHON_RELAYS = ("uinputrelay", "dead zone", "watched", "translated", "objects")
+AXES = dict.fromkeys((0, 1, 2, 3, 4, 5, 16, 17), STICK)
+DUALSENSE = Snapshot(
+    "Benchmark DualSense", 5, 0x054C, 0x0CE6, 1, absinfo=AXES,
+    types={0: (), 1: (304, 305, 307, 308, *range(310, 319)), 3: tuple(AXES), 4: (4,)},
+)  # fmt: skip
+X_INPUT = Snapshot(
+    "Benchmark 8BitDo", 5, 0x045E, 0x02E0, 1, absinfo=AXES,
+    types={0: (), 1: (139, *range(304, 314)), 3: tuple(AXES)},
+)  # fmt: skip
 OTHER_NODES = tuple(replace(SNAPSHOT, name=f"Other Pad {number}") for number in range(3))
 RECONNECT = 0.3  # s between two connections of the other controller
 
@@ -102,8 +119,9 @@ def main() -> int:
 
 def _start_all(stack: ExitStack, program: Path) -> dict[str, Relay]:
     """Start all relays, and wait until they forward events."""
+    models = {"translated": DUALSENSE}
     sources = {
-        name: stack.enter_context(_device(f"source/{name}"))
+        name: stack.enter_context(_device(f"source/{name}", models.get(name, SNAPSHOT)))
         for name in ("direct", "c", *PYTHON_RELAYS)
     }
     mirror = stack.enter_context(_device("bench/c"))
@@ -246,6 +264,34 @@ def relay_with_uinputrelay(name: str) -> None:
     engine.run()
 
 
+def relay_with_translation() -> None:
+    """Run the engine for a gamepad that has taken the player of another model, which is off."""
+    switched_on: dict[str, str] = {}
+    engine = Engine(
+        phys_prefix="bench",
+        select=lambda pad, nodes, _: Selection(
+            [node for node in nodes if node.phys == switched_on.get(pad.address)]
+        ),
+    )
+    models = {"FIRST": X_INPUT, "PAD": DUALSENSE}
+    pads = tuple(
+        DesiredPeripheral(address, None, (DesiredNode(model, None),), exclusive=True)
+        for address, model in models.items()
+    )
+    mirrors = {pad.address: pad.nodes[0] for pad in engine.apply(DesiredState(pads)).peripherals}
+    reserved = tuple(
+        ReservedNumber(13, mirror.minor or 0, address, mirror.snapshot.fingerprint)
+        for address, mirror in mirrors.items()
+    )
+    engine.apply(DesiredState(pads, reserved, player_groups=(tuple(models),)))
+    switched_on["PAD"] = "source/translated"
+    while engine.observe().peripherals[1].seat != "FIRST":
+        engine.apply(DesiredState(pads, reserved, player_groups=(tuple(models),)))
+        engine.step(0.1)
+    print(mirrors["FIRST"].path, flush=True)
+    engine.run()
+
+
 def relay_with_evdev_objects(path: str) -> None:
     """Forward events as most Python relays do: with an object and a write for each."""
     import evdev
@@ -260,6 +306,8 @@ def relay_with_evdev_objects(path: str) -> None:
 if __name__ == "__main__":
     if sys.argv[1:2] == ["objects"]:
         relay_with_evdev_objects(sys.argv[2])
+    elif sys.argv[1:2] == ["translated"]:
+        relay_with_translation()
     elif len(sys.argv) > 1:
         relay_with_uinputrelay(sys.argv[1])
     else:

@@ -5,7 +5,8 @@
  *   drive FD NODE RATE SECONDS     write frames into uinput FD at RATE events/s, read them from NODE,
  *                                  print how many arrived and the latency
  *
- * A frame is ABS_X, ABS_Y, MSC_SCAN (its number) and SYN_REPORT.
+ * A frame is ABS_X, ABS_Y, MSC_SCAN (its number) and SYN_REPORT. A translation drops MSC_SCAN, so
+ * the number also follows from the two axes.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -53,15 +54,25 @@ static void *read_all(void *unused)
 {
 	struct input_event batch[64];
 	struct pollfd poll_fd = { reader_fd, POLLIN, 0 };
+	long x = 0, y = 0, scan = -1;
 
 	(void)unused;
 	while (poll(&poll_fd, 1, QUIET_MS) > 0 || !all_sent) {
 		ssize_t got = poll_fd.revents ? read(reader_fd, batch, sizeof batch) : 0;
 		long long at = now();
-		for (ssize_t i = 0; i < got / (ssize_t)sizeof *batch; i++)
-			if (batch[i].type == EV_MSC && batch[i].code == MSC_SCAN &&
-			    batch[i].value >= 0 && batch[i].value < frames)
-				seen[batch[i].value] = at;
+		for (ssize_t i = 0; i < got / (ssize_t)sizeof *batch; i++) {
+			if (batch[i].type == EV_MSC)
+				scan = batch[i].value;
+			if (batch[i].type == EV_ABS)
+				*(batch[i].code == ABS_X ? &x : &y) = batch[i].value;
+			if (batch[i].type != EV_SYN || batch[i].code != SYN_REPORT)
+				continue;
+			long number = scan >= 0 ? scan : (y - x + 255) % 255 * 256 + x;
+
+			if (number < frames)
+				seen[number] = at;
+			scan = -1;
+		}
 	}
 	return NULL;
 }

@@ -7,6 +7,7 @@ import errno
 import os
 import select
 from collections.abc import Iterator
+from itertools import permutations
 from pathlib import Path
 from queue import SimpleQueue
 
@@ -15,9 +16,12 @@ from uinputrelay import AbsInfo, Snapshot
 from uinputrelay.forwarding._deadzones import DeadZones
 from uinputrelay.forwarding._forwarder import Forwarder
 from uinputrelay.forwarding._thread import LIBRARY, ForwardingThread
-from uinputrelay.forwarding._use import Uses
+from uinputrelay.forwarding._translation import translation
+from uinputrelay.forwarding._use import Uses, touch_test
+from uinputrelay.kernel._ioctls import decode
 from uinputrelay.kernel._state import State
 
+from .gamepads import DUALSENSE, XBOX, XBOX_ONE
 from .pipes import MirrorPipe, NodePipe, raw
 
 Event = tuple[int, int, int]
@@ -200,3 +204,26 @@ def test_only_events_beyond_the_noise_count_as_use(
     pad.forwarder.uses = Uses.of(Snapshot("Pad", 5, 1, 2, 3, types={3: tuple(axes)}, absinfo=axes))
     assert pad.forward([*events, SYN], len(events) + 1) == [*events, SYN]
     assert pad.forwarder.uses.count == count
+
+
+@pytest.mark.parametrize(("gamepad", "mirror"), list(permutations((DUALSENSE, XBOX, XBOX_ONE), 2)))
+def test_the_compiled_function_translates_as_python_does(pad, gamepad, mirror):
+    pad.forwarder.translation = between = translation(gamepad, mirror)
+    values = (-INT32_MAX, -1, 0, 1, 127, 128, 511, 512, 32768, INT32_MAX)
+    controls = [(kind, code) for kind in (1, 3) for code in gamepad.codes(kind)]
+    events = [event for value in values for it in controls for event in ((*it, value), SYN)]
+    expected = decode(between.events(raw(*events)))
+    assert pad.forward(events, len(expected)) == expected
+    assert (pad.forwarder.interpreted == 0) is bool(pad.library)
+
+
+def test_the_first_touch_waits_for_the_engine_and_is_not_lost(pad):
+    noise = [(3, X, 130), SYN]
+    pad.forwarder.is_touch = touch_test(DUALSENSE)
+    assert pad.forward(noise, 2) == noise
+    pad.device.put(raw(KEY, SYN))
+    assert pad.run_to_end() is None
+    assert (pad.forwarder.was_touched, pad.mirror.written()) == (True, [])
+    pad.forwarder.forward()
+    assert pad.mirror.written() == [KEY, SYN]
+    assert pad.forwarder.copy_target == pad.mirror.fd

@@ -10,6 +10,7 @@ if TYPE_CHECKING:
     from .client import Client, SupersededError
     from .engine import Engine
     from .lights import Lights
+    from .mirrors._layouts import can_exchange, has_common_layout
     from .mirrors._spec import can_rumble
     from .mirrors._split import main_part
     from .model import (
@@ -34,6 +35,7 @@ else:
         "engine": ("Engine",),
         "_hidraw._filter": ("has_hidraw",),
         "lights": ("Lights",),
+        "mirrors._layouts": ("can_exchange", "has_common_layout"),
         "mirrors._spec": ("can_rumble",),
         "mirrors._split": ("main_part",),
         "model": (
@@ -74,7 +76,9 @@ __all__ = [
     "Snapshot",
     "SupersededError",
     "__version__",
+    "can_exchange",
     "can_rumble",
+    "has_common_layout",
     "has_hidraw",
     "largest",
     "main_part",

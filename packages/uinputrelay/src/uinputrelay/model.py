@@ -28,6 +28,9 @@ MAX_NODES = 32  # per peripheral
 MAX_RESERVED = 1024
 MAX_ADDRESS = 64  # characters
 MAX_TEXT = 4096  # characters
+# The values of ``DesiredPeripheral.disconnected_by``.
+BY_DEVICE = "device"
+BY_NODE = "node"
 
 
 @dataclass(frozen=True)
@@ -89,6 +92,8 @@ class DesiredPeripheral:
     * With ``hidraw``, a DualSense or DualShock 4 gets a filtered hidraw device.
     * With ``cable``, a USB device that claims the address feeds the listed nodes that it equals,
       except nodes that can type.
+    * ``disconnected_by`` is "device" while the device is off because it has closed the connection
+      itself, and "node" if the node has ended it. It matters only for ``player_groups``.
     """
 
     address: str
@@ -104,6 +109,7 @@ class DesiredPeripheral:
     idle_timeout: int = field(default=0, kw_only=True)
     hidraw: bool = field(default=False, kw_only=True)
     cable: bool = field(default=False, kw_only=True)
+    disconnected_by: str = field(default="", kw_only=True)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "axes", MappingProxyType(dict(sorted(self.axes.items()))))
@@ -144,11 +150,20 @@ class DesiredState:
 
     ``reserved`` lists the reserved numbers of event nodes and of filtered hidraw devices, and
     ``reserved_joysticks`` the reserved numbers of joystick nodes (/dev/input/jsN).
+
+    Each of the ``player_groups`` lists the addresses of gamepads, from player 1, whose reserved
+    mirrors only one program reads. A gamepad that is switched on feeds the mirror of the first free
+    player of its group (see ``engine._seating``).
     """
 
     peripherals: tuple[DesiredPeripheral, ...] = ()
     reserved: tuple[ReservedNumber, ...] = ()
     reserved_joysticks: tuple[ReservedNumber, ...] = field(default=(), kw_only=True)
+    player_groups: tuple[tuple[str, ...], ...] = field(default=(), kw_only=True)
+
+    def __post_init__(self) -> None:
+        gamepads = (address for group in self.player_groups for address in group)
+        checks.unique(gamepads, "player_groups: address")
 
     def to_mapping(self) -> dict[str, object]:
         """Return the members of the JSON object."""
@@ -156,6 +171,7 @@ class DesiredState:
             "peripherals": [_peripheral_members(peripheral) for peripheral in self.peripherals],
             "reserved": [list(number) for number in self.reserved],
             **_present(reserved_joysticks=[list(number) for number in self.reserved_joysticks]),
+            **_present(player_groups=[list(group) for group in self.player_groups]),
         }
 
     @classmethod
@@ -167,8 +183,13 @@ class DesiredState:
             _read_peripheral(item, f"peripherals[{index}]") for index, item in enumerate(items)
         )
         checks.unique((peripheral.address for peripheral in peripherals), "peripherals: address")
-        joysticks = _read_numbers(members, "reserved_joysticks")
-        return cls(peripherals, _read_numbers(members, "reserved"), reserved_joysticks=joysticks)
+        groups = checks.items(members.get("player_groups", []), "player_groups", MAX_PERIPHERALS)
+        return cls(
+            peripherals,
+            _read_numbers(members, "reserved"),
+            reserved_joysticks=_read_numbers(members, "reserved_joysticks"),
+            player_groups=tuple(map(_read_group, groups)),
+        )
 
     @property
     def digest(self) -> str:
@@ -252,7 +273,9 @@ class PeripheralState:
     its address, as a gamepad on a cable does. ``on_cable`` means that this USB device feeds the
     mirrors. ``hidraw`` is None unless a filtered hidraw device exists or has failed.
     ``waits_for_udev`` means that the device has a new input node which udev has not handled yet, so
-    that ``nodes`` may be incomplete. The relay waits for at most ten seconds.
+    that ``nodes`` may be incomplete. The relay waits for at most ten seconds. ``seat`` is the
+    address of the gamepad whose mirror this one feeds, which can be its own. It is empty unless the
+    gamepad can be exchanged with another of its group in ``DesiredState.player_groups``.
     """
 
     address: str
@@ -263,6 +286,7 @@ class PeripheralState:
     on_cable: bool = field(default=False, kw_only=True)
     hidraw: HidrawState | None = field(default=None, kw_only=True)
     waits_for_udev: bool = field(default=False, kw_only=True)
+    seat: str = field(default="", kw_only=True)
 
 
 @with_old_names
@@ -294,6 +318,7 @@ class Observed:
                         on_cable=peripheral.on_cable,
                         hidraw=peripheral.hidraw and asdict(peripheral.hidraw),
                         waits_for_udev=peripheral.waits_for_udev,
+                        seat=peripheral.seat,
                     ),
                 }
                 for peripheral in self.peripherals
@@ -350,6 +375,7 @@ def _peripheral_members(peripheral: DesiredPeripheral) -> dict[str, object]:
             idle_timeout=peripheral.idle_timeout,
             hidraw=peripheral.hidraw,
             cable=peripheral.cable,
+            disconnected_by=peripheral.disconnected_by,
         ),
         **({} if peripheral.wake_press else {"wake_press": False}),
     }
@@ -378,7 +404,15 @@ def _read_peripheral(value: object, where: str) -> DesiredPeripheral:
         idle_timeout=_read_counter(members, "idle_timeout", where),
         hidraw=_read_flag(members, "hidraw", where),
         cable=_read_flag(members, "cable", where),
+        disconnected_by=checks.text(
+            members.get("disconnected_by", ""), f"{where}.disconnected_by", 64
+        ),
     )
+
+
+def _read_group(value: object) -> tuple[str, ...]:
+    items = checks.items(value, "player_groups", MAX_PERIPHERALS)
+    return tuple(_read_address(item, "player_groups") for item in items)
 
 
 def _read_lights(value: object, where: str) -> Lights:
@@ -467,6 +501,7 @@ def _read_peripheral_state(value: object, where: str) -> PeripheralState:
         on_cable=_read_flag(members, "on_cable", where),
         hidraw=_read_hidraw(members["hidraw"], f"{where}.hidraw") if "hidraw" in members else None,
         waits_for_udev=_read_flag(members, "waits_for_udev", where),
+        seat=_read_address(members["seat"], f"{where}.seat") if "seat" in members else "",
     )
 
 

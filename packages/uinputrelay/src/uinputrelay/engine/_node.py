@@ -29,6 +29,7 @@ from ..forwarding import _use
 from ..forwarding._deadzones import dead_zones
 from ..forwarding._forwarder import Discarder, Forwarder
 from ..forwarding._thread import ForwardingThread, Receiver
+from ..forwarding._translation import translation
 from ..handover._store import DescriptorStore
 from ..inputs._discovery import InputNode
 from ..inputs._release import release
@@ -61,6 +62,8 @@ class MirroredNode:
     * ``part_of`` is set for a second mirror, which gets the keyboard keys of another node (see
       ``mirrors._split``) and has no input node. It is the id of the node that forwards to it.
     * ``rumble`` answers the force feedback requests of the mirror, if it has force feedback.
+    * ``seat`` is the node whose mirror gets the events: this node, or another of its group of
+      players (see ``_players``).
     """
 
     def __init__(
@@ -78,6 +81,7 @@ class MirroredNode:
         self.part_of: MirrorId | None = None
         self.awaits_release = False
         self.target = NodeTarget()
+        self.seat = self
         self.mirror: Mirror | None = None
         self.forwarder: Forwarder | None = None
         self.rumble: Rumble | None = None
@@ -206,8 +210,10 @@ class MirroredNode:
         This reads the state of the mirror, since reading the pressed keys of the input node would
         discard its queued events.
         """
-        if self.is_read and self.mirror is not None and self._still_periods.has_axes:
-            self._still_periods.observe(self.mirror.state(), now)
+        mirror = self.seat.mirror
+        is_exact = self.forwarder is not None and self.forwarder.translation is None
+        if self.is_read and mirror is not None and is_exact and self._still_periods.has_axes:
+            self._still_periods.observe(mirror.state(), now)
 
     def _set_rests(self, forwarder: Forwarder) -> None:
         """Use the rest positions that were found while the device was connected."""
@@ -224,6 +230,56 @@ class MirroredNode:
         self.forwarder = Forwarder(mirror, rest_positions(self.snapshot))
         self.error = ""
 
+    @property
+    def was_touched(self) -> bool:
+        """Whether a person has used the input node since ``await_touch``."""
+        return self.forwarder is not None and self.forwarder.was_touched
+
+    def await_touch(self, is_wanted: bool) -> None:
+        """Let the forwarding thread end before it forwards the first events of a person, or not."""
+        if self.forwarder is not None and (self.forwarder.is_touch is not None) != is_wanted:
+            self.pause()
+            self.forwarder.is_touch = _use.touch_test(self.snapshot) if is_wanted else None
+
+    def leave_seat(self) -> None:
+        """Release all that the device holds on the mirror that it feeds, and stop its rumble.
+
+        ``take_seat`` has to follow. A failure sets ``error``.
+        """
+        self.pause()
+        if self.seat.rumble is not None:
+            self.seat.rumble.drive(None)
+        try:
+            if self.forwarder is not None:
+                self.forwarder.leave_mirror()
+        except OSError as error:
+            self.fail(error)
+
+    def take_seat(self, seat: MirroredNode) -> None:
+        """Feed the mirror of the node ``seat`` from now on. A failure sets ``error``."""
+        self.seat = seat
+        try:
+            if self.forwarder is not None and seat.mirror is not None:
+                self.forwarder.enter_mirror(seat.mirror, translation(self.snapshot, seat.snapshot))
+        except OSError as error:
+            self.fail(error)
+
+    def _end_exchange(self) -> None:
+        """Return this node, and each node that has exchanged with it, to its own mirror.
+
+        This precedes the end of a mirror. Another node would otherwise write to its descriptor,
+        whose number the next mirror can get.
+        """
+        exchanged: list[MirroredNode] = []
+        node = self
+        while node.seat is not node and node not in exchanged:
+            exchanged.append(node)
+            node = node.seat
+        for node in exchanged:
+            node.leave_seat()
+        for node in exchanged:
+            node.take_seat(node)
+
     def lack_mirror(self, error: OSError) -> None:
         """Record in ``error`` why the mirror could not be created, and log the first failure."""
         if not self.error:
@@ -237,6 +293,7 @@ class MirroredNode:
         """
         if self.mirror is None or self.forwarder is None:
             return []
+        self._end_exchange()
         self.pause()
         if self.is_read:
             self._set_rests(self.forwarder)
@@ -264,10 +321,10 @@ class MirroredNode:
         Rumble is directed to the input node while it is desired. A mirror without force feedback
         discards its queued output, such as LED events.
         """
-        if self.rumble is not None:
-            self.rumble.drive(self.input_node if self.target.rumble else None)
-        elif self.mirror is not None:
-            self.mirror.drain()
+        if self.seat.rumble is not None:
+            self.seat.rumble.drive(self.input_node if self.target.rumble else None)
+        elif self.seat.mirror is not None:
+            self.seat.mirror.drain()
 
     def attach(self, input_node: InputNode) -> bool:
         """Make ``input_node`` the input node of this mirror, and return whether that is a change.
@@ -472,16 +529,21 @@ class MirroredNode:
         self.error = message
         self._close_source()
 
-    def close(self, *, destroy: bool = False) -> None:
-        """Close the input node and the mirror.
-
-        With ``destroy``, the mirror is destroyed, so that no later relay inherits it.
-        """
+    def close_input(self) -> None:
+        """Close the input node, and release what it holds on the mirror."""
         self.pause()
         try:
             self._stop_reading()
         except OSError:  # the device was removed
             self._close_source()
+
+    def close(self, *, destroy: bool = False) -> None:
+        """Close the input node and the mirror.
+
+        With ``destroy``, the mirror is destroyed, so that no later relay inherits it.
+        """
+        self.close_input()
+        self._end_exchange()
         self._stop_rumble()
         if self.mirror is not None:
             if destroy:

@@ -45,6 +45,7 @@ from ._idle import IdleDevices
 from ._kept import KeptInputs, KeptMirrors, keep_desired, restore_desired
 from ._node import MirroredNode
 from ._plan import Found, Plan, attached_inputs, plan
+from ._players import Players
 from ._wakepress import WakePresses
 
 _log = logging.getLogger(__name__)
@@ -107,6 +108,7 @@ class Engine:
         self._nodes: dict[MirrorId, MirroredNode] = {}
         self._wake_presses = WakePresses(self._nodes)
         self._idle = IdleDevices(self._nodes)
+        self._players = Players(self._nodes, self._store, clock)
         self._on_usb: frozenset[str] = frozenset()
         kept_mirrors = KeptMirrors(self._store, phys_prefix)
         self._mirrors = MirrorFactory(phys_prefix, uinput, kept_mirrors)
@@ -222,8 +224,10 @@ class Engine:
         A mirror continues to exist if another process, such as the relay's parent, has it open.
         """
         self._hidraw.close()
-        for node in sorted(self._nodes.values(), key=lambda node: node.part_of is not None):
-            # Second mirrors are closed last, because their main nodes release keys on them.
+        # A node releases its keys on mirrors of other nodes, so no mirror is closed before that.
+        for node in self._nodes.values():
+            node.close_input()
+        for node in self._nodes.values():
             node.close()
         self._mirrors.close()
         self._nodes.clear()
@@ -270,14 +274,18 @@ class Engine:
     def _handle_thread_end(self, node: MirroredNode, source: Source, error: OSError | None) -> None:
         """Handle the end of a node's forwarding thread, and start the threads again.
 
-        Without an ``error``, the thread has ended so that the engine can send a wake press and
-        forward the events that follow it. With an ``error``, the input node is closed.
+        Without an ``error``, the thread has ended so that the engine can send a wake press or
+        choose a gamepad's player, and then forward the events. With an ``error``, the input node is
+        closed.
         """
         if node.source is not source:  # it was closed meanwhile
             return
         try:
             if error is not None:
                 raise error
+            if node.was_touched:
+                self._players.update(self._desired)
+                self._loop.schedule(IMMEDIATELY)  # for the rumble, the lights and the report
             node.forward_batch()
         except OSError as failure:
             node.fail(failure)
@@ -458,6 +466,7 @@ class Engine:
         for node, input_node in sorted(pairs, key=lambda pair: pair[1].order):
             if node.attach(input_node):
                 self._wake_presses.input_appeared(node)
+        self._players.update(self._desired)
         for node in self._nodes.values():
             node.reconcile()
             self._resume(node)
@@ -468,6 +477,7 @@ class Engine:
 
     def _set_lights(self) -> None:
         lights = {peripheral.address: peripheral.lights for peripheral in self._desired.peripherals}
+        lights = {address: lights[self._players.seat_of(address) or address] for address in lights}
         self._leds.update(
             {
                 folder_of(node.input_node): values
@@ -511,6 +521,7 @@ class Engine:
             on_cable=self._cables.is_used(peripheral.address),
             hidraw=self._hidraw.state(peripheral.address),
             waits_for_udev=peripheral.address in self._waiting_for_udev,
+            seat=self._players.seat_of(peripheral.address),
         )
 
     def _node_state(self, node: MirroredNode) -> NodeState:

@@ -2,7 +2,7 @@
 
 Usually forward.c copies whole frames to the mirror (see ``_thread``). A forwarder handles
 everything else: lost events (SYN_DROPPED), and a frame that does not fit into the batch of 64
-events. Positions of axes with a dead zone are the only events that are changed.
+events. Events are changed only for a dead zone, and for the mirror of another model of gamepad.
 
     stopped --start()--> forwarding --SYN_DROPPED--> forwarding, after a synchronization
       ^                      |
@@ -30,6 +30,7 @@ from ..kernel import _ioctls
 from ..kernel._state import REPORT, State, at_rest, difference, select_types
 from ..mirrors._uinput import Mirror
 from ._deadzones import DeadZones
+from ._translation import Translation
 from ._use import Uses
 
 SIZE = _ioctls.EVENT_SIZE
@@ -71,7 +72,11 @@ class Forwarder:
     ``counters`` and ``losses``, which counts SYN_DROPPED, never decrease. ``before_next`` is called
     once, before the next events are forwarded. ``rests`` are the rest positions of the axes.
     ``keyboard`` is the second mirror of a node that has two. ``uses`` counts the forwarded events
-    for idle detection.
+    for idle detection. ``translation`` is set while the mirror is that of another model.
+
+    While ``is_touch`` is set, ``forward`` passes each batch of events to it. The first batch for
+    which it returns True sets ``was_touched``, and waits in ``held`` until the next call. The
+    caller can choose another mirror for it meanwhile.
     """
 
     def __init__(self, mirror: Mirror, rests: Mapping[int, int]) -> None:
@@ -86,6 +91,10 @@ class Forwarder:
         self._types: frozenset[int] | None = frozenset()
         self.dead_zones: DeadZones | None = None
         self.uses: Uses | None = None
+        self.translation: Translation | None = None
+        self.is_touch: Callable[[bytes], bool] | None = None
+        self.was_touched = False
+        self.held = b""
         self._unfinished = b""  # the beginning of a frame whose end was not read yet
 
     @property
@@ -134,6 +143,23 @@ class Forwarder:
         """Stop forwarding, and release all keys, contacts and axes of the mirror in one frame."""
         self._source = None
         self._unfinished = b""
+        self.is_touch = None
+        self.was_touched = False
+        self.held = b""
+        self._release()
+
+    def leave_mirror(self) -> None:
+        """Release what the device holds on the mirror. ``enter_mirror`` has to follow."""
+        if self._source is not None:
+            self._release()
+
+    def enter_mirror(self, mirror: Mirror, translation: Translation | None) -> None:
+        """Forward to this mirror from now on, and synchronize it with the device."""
+        self._mirror = mirror
+        self.translation = translation
+        self._synchronize(forward=True)
+
+    def _release(self) -> None:
         current = self.state()
         self._emit(current, self._centred(at_rest(current, self.rests)))
 
@@ -158,7 +184,8 @@ class Forwarder:
     @property
     def copy_target(self) -> int:
         """The descriptor to which whole frames can be copied, or -1 if ``forward`` is needed."""
-        return -1 if self._unfinished or self.keyboard is not None else self._mirror.fd
+        needs_python = self._unfinished or self.keyboard is not None or self.is_touch is not None
+        return -1 if needs_python else self._mirror.fd
 
     def forward(self, data: bytes = b"") -> None:
         """Forward events that were read from the input node. Without any, read one batch.
@@ -167,12 +194,28 @@ class Forwarder:
         """
         if self._source is None:
             return
+        if self.held:
+            self._pass_on(self._take_held())
+            return
         data = data or os.read(self._source.fd, BATCH_BYTES)
         self.counters.reads += 1
         if self.dead_zones is not None:
             data = self.dead_zones.events(data)
         if self.before_next is not None:
             self._call_before_next()
+        if self.is_touch is not None and self.is_touch(data):
+            self.is_touch = None
+            self.held = data
+            self.was_touched = True
+        else:
+            self._pass_on(data)
+
+    def _take_held(self) -> bytes:
+        held = self.held
+        self.held = b""
+        return held
+
+    def _pass_on(self, data: bytes) -> None:
         if (offset := lost_at(data)) >= 0:
             self._recover(data[:offset])
         else:
@@ -189,7 +232,7 @@ class Forwarder:
         for start in range(0, len(data), BATCH_BYTES):
             batch = data[start : start + BATCH_BYTES]
             # The kernel drops the codes that a mirror lacks, and frames that are empty then.
-            os.write(self._mirror.fd, batch)
+            os.write(self._mirror.fd, self.translation.events(batch) if self.translation else batch)
             if self.keyboard is not None:
                 os.write(self.keyboard.fd, only_keys(batch, self._moved_keys))
         if self.uses is not None:
@@ -248,8 +291,10 @@ class Forwarder:
         self._emit(current, self._centred(select_types(target, idle, self._types)))
 
     def state(self) -> State:
-        """Return the state of the mirror, including the pressed keys of the second mirror."""
+        """Return the state of the mirror, in the device's codes, with the second mirror's keys."""
         state = self._mirror.state()
+        if self.translation is not None:
+            state = self.translation.state_of_gamepad(state)
         if self.keyboard is None:
             return state
         return replace(state, keys=state.keys | self.keyboard.state().keys)
@@ -267,6 +312,8 @@ class Forwarder:
         forwarded either: the mirror may not have received the press yet.
         """
         forward = forward and self.is_forwarding
+        if (held := self._take_held()) and forward:
+            self._pass_on(held)
         while (data := _read(fd)) is not None:
             self.counters.reads += 1
             if self.before_next is not None:
@@ -300,6 +347,8 @@ class Discarder:
         self.counters = Counters()
         self.before_next: Callable[[], None] | None = None
         self.dead_zones: DeadZones | None = None
+        self.translation: Translation | None = None
+        self.held = b""
         self.copy_target = _null_device()
 
     def forward(self, data: bytes = b"") -> None:

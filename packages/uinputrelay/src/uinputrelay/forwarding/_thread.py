@@ -26,6 +26,7 @@ from inputid import codes
 from ..limits import CODE_COUNTS
 from ._deadzones import DeadZones
 from ._forwarder import BATCH_BYTES, Counters
+from ._translation import Translation
 from ._use import Uses
 
 _log = logging.getLogger(__name__)
@@ -38,6 +39,7 @@ LIBRARY = ctypes.CDLL(str(COMPILED)) if COMPILED.exists() else None
 # again or has new events.
 _INPUT = select.EPOLLIN | select.EPOLLET
 _Zone = ctypes.c_longlong * 3  # `struct dead_zone` of forward.c
+_Rule = ctypes.c_longlong * 8  # `struct rule` of forward.c
 
 
 class Receiver(Protocol):
@@ -47,6 +49,8 @@ class Receiver(Protocol):
     before_next: Callable[[], None] | None
     dead_zones: DeadZones | None
     uses: Uses | None
+    translation: Translation | None
+    held: bytes
 
     @property
     def copy_target(self) -> int:
@@ -62,8 +66,8 @@ class ForwardingThread:
     No other thread may use ``forwarder`` until ``stop`` has returned.
 
     If the thread cannot continue, it ends and calls ``on_end``: with an OSError (ENODEV if the
-    device was removed), or with None if there are events and the forwarder has a ``before_next``.
-    The callback ``before_next`` involves other nodes, so the engine's thread has to run it.
+    device was removed), or with None if there are events and the forwarder has a ``before_next``
+    or has ``held`` them. Both involve other nodes, so the engine's thread has to continue.
     """
 
     def __init__(
@@ -79,6 +83,7 @@ class ForwardingThread:
         self._on_end = on_end
         self._library = library
         self._zones = _zones(forwarder.dead_zones)
+        self._rules = _rules(forwarder.translation)
         self._events = ctypes.create_string_buffer(BATCH_BYTES)
         self._is_stopped = False
         with ExitStack() as descriptors:
@@ -112,12 +117,14 @@ class ForwardingThread:
 
     def _forward(self) -> None:
         is_last = False
-        while not is_last:
+        while not (is_last or self._forwarder.held):
             events = self._wait()
             is_last = self._is_stopped
             with suppress(BlockingIOError):
                 self._forwarder.forward(events)
             self._epoll.modify(self._fd, _INPUT)
+        if self._forwarder.held:
+            self._on_end(None)
 
     def _wait(self) -> bytes:
         """Wait until the Python forwarder is needed, and return the events already read for it.
@@ -130,8 +137,9 @@ class ForwardingThread:
             return b""
         counters = ctypes.byref(self._forwarder.counters)
         uses = None if self._forwarder.uses is None else ctypes.byref(self._forwarder.uses)
+        descriptors = (self._epoll.fileno(), self._fd, mirror)
         size = self._library.forward(
-            self._epoll.fileno(), self._fd, mirror, self._zones, self._events, counters, uses
+            *descriptors, self._zones, self._events, counters, uses, self._rules
         )
         return self._events.raw[:size]
 
@@ -144,3 +152,11 @@ def _zones(dead_zones: DeadZones | None) -> object:
     for code, (flat, centre) in dead_zones.zones.items():
         zones[code] = _Zone(centre - flat, centre + flat, centre)
     return zones
+
+
+def _rules(translation: Translation | None) -> object:
+    """Convert a translation to the C array ``rules`` that forward.c expects; None stays None."""
+    if translation is None:
+        return None
+    rules = [_Rule(*source, *target) for source, target in translation.rules]
+    return (_Rule * (len(rules) + 1))(*rules)

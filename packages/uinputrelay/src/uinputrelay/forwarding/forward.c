@@ -28,6 +28,18 @@ struct uses {
 	} axes[ABS_CNT];
 };
 
+/* `_translation.py` explains these two, and has the same formula. */
+struct control {
+	long long type, code, low, high;
+};
+
+struct rule {
+	struct control source, target;
+};
+
+/* The most rules that apply to one event: a trigger moves an axis and a button. */
+#define RULES_PER_EVENT 2
+
 /* Return the number of frames, or 0 if events were lost or the last frame is unfinished. */
 static int whole_frames(const struct input_event *events, int count)
 {
@@ -69,15 +81,53 @@ static void count_uses(struct uses *uses, const struct input_event *events, int 
 	}
 }
 
+static int scale(const struct rule *rule, long long value)
+{
+	const struct control *source = &rule->source, *target = &rule->target;
+	unsigned long long span = source->high - source->low, distance = 0;
+
+	if (value > source->low)
+		distance = (value < source->high ? value : source->high) - source->low;
+	return target->low + (long long)((distance * (target->high - target->low) + span / 2) / span);
+}
+
+/* Write the events to the mirror, translated if there are `rules`. Return whether that worked. */
+static int write_events(int mirror, const struct rule *rules, const struct input_event *events,
+			int count)
+{
+	struct input_event translated[BATCH * RULES_PER_EVENT];
+	int length = 0;
+
+	for (const struct input_event *event = events; rules && event < events + count; event++) {
+		int end = length + RULES_PER_EVENT;
+
+		if (event->type == EV_SYN)
+			translated[length++] = *event;
+		for (const struct rule *rule = rules; rule->source.type && length < end; rule++) {
+			if (rule->source.code != event->code || rule->source.type != event->type)
+				continue;
+			translated[length] = *event;
+			translated[length].type = rule->target.type;
+			translated[length].code = rule->target.code;
+			translated[length++].value = scale(rule, event->value);
+		}
+	}
+	ssize_t size = (rules ? length : count) * sizeof *events;
+
+	return write(mirror, rules ? translated : events, size) == size;
+}
+
 /*
  * `epoll` has the node, edge-triggered, and a descriptor that ends the copying. `zones` is NULL, or
- * has ABS_CNT elements. `events` has room for BATCH events. `uses` can be NULL.
+ * has ABS_CNT elements. `events` has room for BATCH events. `uses` can be NULL. `rules` is NULL, or
+ * ends with an element of zeros.
  *
  * Return the size in bytes of the events that were read but not copied. That is 0 if the other
  * descriptor is readable, after a signal, and after an error, which the caller's next read repeats.
  */
 int forward(int epoll, int node, int mirror, const struct dead_zone *zones,
-	    struct input_event *events, struct counters *counters, struct uses *uses)
+	    struct input_event *events, struct counters *counters, struct uses *uses,
+	    const struct rule *rules)
 {
 	struct epoll_event ready[2];
 
@@ -92,7 +142,7 @@ int forward(int epoll, int node, int mirror, const struct dead_zone *zones,
 			apply_dead_zones(zones, events, count);
 		int frames = whole_frames(events, count);
 
-		if (!frames || write(mirror, events, size) != size)
+		if (!frames || !write_events(mirror, rules, events, count))
 			return size;
 		if (uses)
 			count_uses(uses, events, count);

@@ -1,0 +1,99 @@
+"""Which gamepads can feed each other's mirrors, and what their events become."""
+
+from dataclasses import replace
+from itertools import permutations
+
+import pytest
+from uinputrelay import AbsInfo, can_exchange, has_common_layout
+from uinputrelay.forwarding._translation import translation
+from uinputrelay.forwarding._use import touch_test
+from uinputrelay.kernel._ioctls import decode
+from uinputrelay.kernel._state import State
+
+from . import gamepads
+from .gamepads import COMMON, DUALSENSE, DUALSHOCK, SWITCH, X_INPUT, XBOX, XBOX_ONE
+from .pipes import raw
+
+KEY, ABS, SYN = 1, 3, (0, 0, 0)
+CLONE = replace(DUALSENSE, vendor=0x1234)
+PAIRS = {
+    "two makers": (DUALSENSE, XBOX, True),
+    "two of an unknown model": (CLONE, CLONE, True),
+    "two Switch Pro": (SWITCH, SWITCH, True),
+    "a Switch Pro": (SWITCH, DUALSENSE, False),
+    "known codes with unknown ids": (CLONE, DUALSENSE, False),
+    "equal codes with other ids": (CLONE, replace(CLONE, product=1), False),
+    "known ids under hid-generic": (gamepads.GENERIC_DUALSENSE, DUALSENSE, False),
+    "known ids under xpadneo": (gamepads.XPADNEO, XBOX, False),
+    "an axis without a range": (
+        replace(XBOX, absinfo={**XBOX.absinfo, 0: AbsInfo(0, 0, 0)}),
+        DUALSENSE,
+        False,
+    ),
+}
+
+
+@pytest.mark.parametrize(("one", "other", "expected"), PAIRS.values(), ids=PAIRS)
+def test_only_known_or_equal_gamepads_are_exchanged(one, other, expected):
+    assert can_exchange(one, other) is can_exchange(other, one) is expected
+
+
+@pytest.mark.parametrize("pair", [(XBOX, XBOX), (SWITCH, SWITCH), (DUALSENSE, DUALSHOCK)])
+def test_events_that_mean_the_same_are_not_translated(pair):
+    assert translation(*pair) is None
+
+
+EVENTS = {
+    "square is X": (DUALSENSE, XBOX, (KEY, 308, 1), [(KEY, 307, 1)]),
+    "Y is the triangle": (XBOX, DUALSENSE, (KEY, 308, 0), [(KEY, 307, 0)]),
+    "the right stick": (DUALSENSE, XBOX, (ABS, 3, 255), [(ABS, 2, 65535)]),
+    "a stick at rest": (XBOX, DUALSENSE, (ABS, 0, 32768), [(ABS, 0, 128)]),
+    "above the range": (DUALSENSE, XBOX, (ABS, 0, 2**31 - 1), [(ABS, 0, 65535)]),
+    "below the range": (XBOX, DUALSENSE, (ABS, 1, -(2**31)), [(ABS, 1, 0)]),
+    "the d-pad": (X_INPUT, XBOX, (ABS, 17, -1), [(ABS, 17, -1)]),
+    "a light pull": (XBOX, DUALSENSE, (ABS, 10, 200), [(ABS, 2, 50), (KEY, 312, 0)]),
+    "a full pull": (XBOX, DUALSENSE, (ABS, 9, 1023), [(ABS, 5, 255), (KEY, 313, 1)]),
+    "a trigger's button is not a stick's": (DUALSENSE, X_INPUT, (KEY, 312, 1), []),
+    "Share is lost": (XBOX, DUALSENSE, (KEY, 167, 1), []),
+    "View of the Xbox One S": (XBOX_ONE, X_INPUT, (KEY, 158, 1), [(KEY, 310, 1)]),
+    "its second code of Home": (XBOX_ONE, X_INPUT, (KEY, 316, 1), [(KEY, 139, 1)]),
+}
+
+
+@pytest.mark.parametrize(("gamepad", "mirror", "event", "expected"), EVENTS.values(), ids=EVENTS)
+def test_a_control_arrives_as_the_same_control(gamepad, mirror, event, expected):
+    assert decode(translation(gamepad, mirror).events(raw(event, SYN))) == [*expected, SYN]
+
+
+@pytest.mark.parametrize(("gamepad", "mirror"), list(permutations(COMMON, 2)))
+def test_each_model_can_feed_each_mirror_and_finds_its_state_there(gamepad, mirror):
+    assert has_common_layout(gamepad)
+    assert can_exchange(gamepad, mirror)
+    if (between := translation(gamepad, mirror)) is None:
+        return
+    for rule in between.rules:
+        kind, code, value = rule.apply(rule.source.high)
+        assert code in mirror.codes(kind)
+        shown = State(keys=frozenset({code})) if kind == KEY else State(axes={code: value})
+        own = between.state_of_gamepad(shown)
+        if rule.source.kind == ABS == kind:
+            assert own.axes == {rule.source.code: rule.source.high}
+        elif rule.source.kind == KEY:
+            assert len(own.keys) == 1
+
+
+@pytest.mark.parametrize(
+    ("event", "is_touch"),
+    [
+        ((KEY, 304, 1), True),
+        ((KEY, 304, 0), False),
+        ((ABS, 0, 131), False),
+        ((ABS, 0, 180), False),
+        ((ABS, 0, 255), True),
+        ((ABS, 2, 0), False),
+        ((ABS, 2, 128), True),
+        ((ABS, 16, -1), True),
+    ],
+)
+def test_noise_and_a_worn_stick_are_no_touch(event, is_touch):
+    assert touch_test(DUALSENSE)(raw(event, SYN)) is is_touch

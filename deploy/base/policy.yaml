@@ -148,8 +148,8 @@ spec:
         variables.lightMaps.all(m, !has(m.color) || type(m.color) == string &&
         m.color.matches('^#[0-9a-fA-F]{6}$'))
       message: 'parameters of bluetooth.liken.sh: lights.color must be like "#ff0040", in quotes'
-    - expression: variables.parameters.all(p, !has(p.order) || p.order in ['address', 'connected', 'paired'])
-      message: "parameters of bluetooth.liken.sh: order must be address, connected or paired"
+    - expression: variables.parameters.all(p, !has(p.order) || p.order in ['address', 'connected', 'paired', 'switchedOn'])
+      message: "parameters of bluetooth.liken.sh: order must be address, connected, paired or switchedOn"
     - expression: variables.parameters.all(p, !has(p.hostUsers) || type(p.hostUsers) == bool)
       message: "parameters of bluetooth.liken.sh: hostUsers must be true or false, without quotes"
     - expression: variables.parameters.all(p, !has(p.wakePress) || type(p.wakePress) == bool)

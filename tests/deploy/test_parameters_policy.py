@@ -29,7 +29,7 @@ UNKNOWN_FIELD = (
     "unknown field; accepted: apiVersion, axes, discovery, feedback, hostUsers, inputs, kind, lights,"
     " order, wakePress"
 )
-ORDER = "order must be address, connected or paired"
+ORDER = "order must be address, connected, paired or switchedOn"
 HOST_USERS = "hostUsers must be true or false, without quotes"
 API_VERSION = "apiVersion must be bluetooth.liken.sh/v1alpha1"
 KIND = "kind must be ControllerParameters"
@@ -127,6 +127,7 @@ CASES: dict[str, tuple[Object, str | None]] = {
     "a colour with three digits": ({"lights": {"color": "#f04"}}, COLOR),
     "a colour with a line break": ({"lights": {"color": "#ff0040\n"}}, COLOR),
     "an order and a user namespace": ({"order": "connected", "hostUsers": False}, None),
+    "players that change": ({"order": "switchedOn"}, None),
     "an unknown order": ({"order": "Connected"}, ORDER),
     "an order that is null": ({"order": None}, ORDER),
     "a user namespace in quotes": ({"hostUsers": "false"}, HOST_USERS),

@@ -512,9 +512,9 @@ spec:
     message: 'parameters of bluetooth.liken.sh: lights.color must be like "#ff0040",
       in quotes'
   - expression: variables.parameters.all(p, !has(p.order) || p.order in ['address',
-      'connected', 'paired'])
-    message: 'parameters of bluetooth.liken.sh: order must be address, connected or
-      paired'
+      'connected', 'paired', 'switchedOn'])
+    message: 'parameters of bluetooth.liken.sh: order must be address, connected,
+      paired or switchedOn'
   - expression: variables.parameters.all(p, !has(p.hostUsers) || type(p.hostUsers)
       == bool)
     message: 'parameters of bluetooth.liken.sh: hostUsers must be true or false, without

@@ -139,6 +139,7 @@ class Components:
             refused_devices=self._kubelet.refused_devices(),
             awaiting_rumble=self._kubelet.awaiting_rumble(),
             awaiting_hidraw=self._kubelet.awaiting_hidraw(),
+            awaiting_watcher=self._kubelet.awaiting_watcher(),
             awaiting_order=self._kubelet.awaiting_order(),
             batteries=self.batteries.charge,
             bond_key=self._keyring.current,

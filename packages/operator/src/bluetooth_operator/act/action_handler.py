@@ -233,7 +233,7 @@ class ActionHandler:
         annotations = {
             **record(claimed.address, claimed.parameters, mirrors, claimed.nodes, action.hidraw),
             **discovery_record(given, mirrors, claimed.folder, claimed.joysticks),
-            **place_record(claimed.place, claimed.numbered_folder),
+            **place_record(claimed.place, claimed.numbered_folder, claimed.group),
         }
 
         def change(device: Prepared) -> Prepared:

@@ -28,7 +28,8 @@ DISCOVERY = frozenset({UDEV, NAMES, JOYDEV, HIDRAW})
 FEEDBACK = frozenset({RUMBLE})
 CONNECTED = "connected"
 PAIRED = "paired"
-ORDERS = ("address", CONNECTED, PAIRED)
+SWITCHED_ON = "switchedOn"
+ORDERS = ("address", CONNECTED, PAIRED, SWITCHED_ON)
 
 # The kernel does not change the number of contacts that a device has reserved, so ABS_MT_SLOT is
 # left out.
@@ -120,12 +121,12 @@ class Parameters:
         _check_words("discovery", self.discovery, DISCOVERY)
         _check_words("feedback", self.feedback, FEEDBACK)
         if self.order not in (None, *ORDERS):
-            raise ValueError("order must be address, connected or paired")
+            raise ValueError("order must be address, connected, paired or switchedOn")
 
     @property
     def puts_connected_first(self) -> bool:
         """Whether the player numbers depend on which controllers are on when the pod starts."""
-        return self.order in (CONNECTED, PAIRED)
+        return self.order in (CONNECTED, PAIRED, SWITCHED_ON)
 
     def to_json(self) -> dict[str, object]:
         """Return the parameters as the JSON object that is recorded in the claim's CDI file.
@@ -146,9 +147,9 @@ class Parameters:
             "discovery": sorted(self.discovery),
             "feedback": sorted(self.feedback),
             "lights": self.lights.to_json(),
-            # After a rollback, 0.3.0 would evict the pod for a record with the order `paired`. The
-            # record also contains the resulting place, so the difference no longer matters.
-            "order": CONNECTED if self.order == PAIRED else self.order,
+            # After a rollback, an earlier release would evict the pod for an order that it does not
+            # know. The resulting place and group are recorded too, and only they count.
+            "order": CONNECTED if self.puts_connected_first else self.order,
         }
         given: dict[str, object] = {name: value for name, value in members.items() if value}
         switches = {"hostUsers": self.host_users, "wakePress": self.wake_press}

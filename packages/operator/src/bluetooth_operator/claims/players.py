@@ -15,7 +15,7 @@ from draplugin.parameters import parameters_for
 from uinputrelay.lights import PLAYERS
 
 from ..names import MEDIA_SUFFIX
-from .parameters import Lights, Parameters
+from .parameters import PAIRED, SWITCHED_ON, Lights, Parameters
 
 
 def in_order(claim: Claim, ranking: Callable[[str | None], Sequence[str]]) -> Claim:
@@ -61,11 +61,14 @@ def parameters_of(claim: Claim, allocation: Allocation) -> Parameters:
 
     Several controllers of a request get consecutive player numbers. A claim with admin access only
     observes a controller, so its settings for rumble, lights and the wake press are ignored. They
-    belong to the pod that uses the controller.
+    belong to the pod that uses the controller. Its players never change either.
     """
     parameters = parameters_for(claim, allocation, Parameters)
     if allocation.admin_access:
-        return replace(parameters, feedback=frozenset(), lights=Lights(), wake_press=True)
+        order = PAIRED if parameters.order == SWITCHED_ON else parameters.order
+        return replace(
+            parameters, feedback=frozenset(), lights=Lights(), wake_press=True, order=order
+        )
     if parameters.lights.player is None:
         return parameters
     player = (parameters.lights.player - 1 + place_of(claim, allocation)) % PLAYERS + 1
@@ -75,7 +78,7 @@ def parameters_of(claim: Claim, allocation: Allocation) -> Parameters:
 def place_of(claim: Claim, allocation: Allocation) -> int:
     """Return the position of a controller among the controllers of its request, counted from 0.
 
-    With the order `connected` or `paired`, that is its position in the claim, which `in_order` has
+    With any order but `address`, that is its position in the claim, which `in_order` has
     sorted. Otherwise the controllers are counted by address.
     """
     devices = devices_of_request(claim, allocation)

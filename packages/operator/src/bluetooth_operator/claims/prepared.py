@@ -36,8 +36,10 @@ NODES = "nodes"
 FOLDER = "folder"
 NUMBERED_FOLDER = "numbered-folder"
 JOYSTICKS = "joysticks"
-# This annotation exists only if the parameter `order` is `connected` or `paired`.
+# This annotation exists only if the parameter `order` is set, and is not `address`.
 PLACE = "place"
+# This one exists only for a gamepad that may change its player. An earlier release ignores it.
+GROUP = "group"
 _FORMAT = "format"
 _DEMAND = "demand"
 
@@ -92,10 +94,12 @@ class PreparedController:
     numbered_folder: str = ""
     # The controller's position among the controllers of its request, from 0; None if not recorded.
     place: int | None = None
+    # The name of the request, if the controller may take the player of another of its gamepads.
+    group: str = ""
 
     @property
     def player(self) -> int | None:
-        """The player number of this controller, or None if the claim does not number players."""
+        """The player number of this controller's mirror, or None if the claim has no numbers."""
         shown = self.parameters.lights.player
         if self.place is None:
             return shown
@@ -199,14 +203,19 @@ def discovery_record(
     return {name: text for name, text in members.items() if text}
 
 
-def place_record(place: int | None, numbered_folder: str) -> dict[str, str]:
+def place_record(place: int | None, numbered_folder: str, group: str = "") -> dict[str, str]:
     """Return the CDI annotations that record a controller's position and its numbered folder.
 
     If a request of a claim has several controllers, `place` says which of them this is, from 0. The
     record lets the controller keep that position. `numbered_folder` is a name such as "pads-1" in
-    /dev/input/by-request. A value that is None or empty is left out.
+    /dev/input/by-request. `group` is the request within which the controller may change its player.
+    A value that is None or empty is left out.
     """
-    members = {PLACE: "" if place is None else str(place), NUMBERED_FOLDER: numbered_folder}
+    members = {
+        PLACE: "" if place is None else str(place),
+        NUMBERED_FOLDER: numbered_folder,
+        GROUP: group,
+    }
     return {name: text for name, text in members.items() if text}
 
 
@@ -252,8 +261,9 @@ def _read(claim: ClaimRef, device: Prepared) -> PreparedController | None:
             claim, address, Parameters(), nodes, numbers, str(error), joysticks
         )
     folder, numbered = (device.annotations.get(name, "") for name in (FOLDER, NUMBERED_FOLDER))
+    group = device.annotations.get(GROUP, "")
     return PreparedController(
-        claim, address, parameters, nodes, numbers, "", joysticks, folder, numbered, place
+        claim, address, parameters, nodes, numbers, "", joysticks, folder, numbered, place, group
     )
 
 

@@ -15,6 +15,7 @@ from bluezclient import Link, readable
 from .. import names
 from ..kinds.bond_secret import secret_name
 from ..kinds.conditions import Condition, condition, rfc3339, settle
+from ..kinds.metadata import parse_address
 from ..kinds.peripheral import Peripheral, PeripheralStatus
 from ..kinds.reasons import Reason
 from ..kinds.resources import PAIRINGREQUESTS, PERIPHERALS
@@ -186,6 +187,12 @@ def write(
         yield WriteStatus(PERIPHERALS, peripheral.metadata, status, events)
 
 
+def _player(world: World, controller: Controller) -> int | None:
+    """Return the player number of the mirror that a controller feeds, if its claim has numbers."""
+    seat = parse_address(world.relay_state(controller.address).seat) or controller.address
+    return next(filter(None, (claimed.player for claimed in world.claims_on(seat))), None)
+
+
 def _base_status(world: World, peripheral: Peripheral, controller: Controller) -> PeripheralStatus:
     """Return the desired status of a controller's Peripheral, without the conditions."""
     device = controller.device
@@ -206,9 +213,7 @@ def _base_status(world: World, peripheral: Peripheral, controller: Controller) -
         input_kind=input_kind_of(world, controller.address),
         claims=claims,
         pods=_pods(world, claims, known),
-        player=next(
-            filter(None, (prepared_controller.player for prepared_controller in prepared)), None
-        ),
+        player=_player(world, controller),
         last_connected_at=last_connected_at(world, controller),
         secret=secret_name(controller.address) if controller.stored else "",
         paired_at=paired_at,

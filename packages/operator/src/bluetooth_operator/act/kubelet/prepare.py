@@ -21,8 +21,9 @@ from uinputrelay import NodeState, ReservedNumber
 from ... import names
 from ...claims.by_request_folders import folder_of, numbered_folder_of
 from ...claims.delivery import delivery, joysticks
+from ...claims.exchange import fixed_players, takes_part
 from ...claims.hidraw import gets_hidraw, hidden_twins
-from ...claims.parameters import PAIRED, RUMBLE, Parameters
+from ...claims.parameters import PAIRED, RUMBLE, SWITCHED_ON, Parameters
 from ...claims.players import in_order, parameters_of, place_of, players
 from ...claims.prepared import discovery_record, place_record, record
 from ...claims.sdl_variable import sdl_order
@@ -62,15 +63,17 @@ class _Preparation(NamedTuple):
     rumble: Mapping[Address, bool]
     # The controllers of which the claim gets a hidraw device.
     hidraw: frozenset[Address] = frozenset()
+    # The controllers that the claim watches while another claim may exchange their mirrors.
+    watched: frozenset[Address] = frozenset()
 
 
 class ControllerHandler:
     """Handles the kubelet's calls to prepare and unprepare claims on controllers and media buses.
 
     A media bus gives a pod the D-Bus socket of bluetoothd. `observe` returns everything that the
-    operator has observed. `changed` is called when the result of `refused_devices`,
-    `awaiting_rumble`, `awaiting_hidraw` or `awaiting_order` may have changed. `cdi` is the folder
-    of the CDI files, and `warn` creates an event about a claim, with a reason and a note.
+    operator has observed. `changed` is called when the result of `refused_devices` or of a method
+    `awaiting_...` may have changed. `cdi` is the folder of the CDI files, and `warn` creates an
+    event about a claim, with a reason and a note.
     """
 
     def __init__(
@@ -113,6 +116,10 @@ class ControllerHandler:
     def awaiting_hidraw(self) -> frozenset[Address]:
         """Return the controllers for which a claim with a hidraw device is or was just prepared."""
         return frozenset[Address]().union(*(begun.hidraw for begun in self._begun.values()))
+
+    def awaiting_watcher(self) -> frozenset[Address]:
+        """Return the gamepads that have to feed their own mirrors, since a claim watches them."""
+        return frozenset[Address]().union(*(begun.watched for begun in self._begun.values()))
 
     def awaiting_order(self) -> frozenset[ReservedNumber]:
         """Return the numbers of the mirrors that wait for their turn to be created again."""
@@ -193,9 +200,19 @@ class ControllerHandler:
             for address, allocation in controllers.items()
             if gets_hidraw(parameters_of(claim, allocation), world.mirrors(address))
         )
-        self._begun[claim.uid] = _Preparation(world.now, wants_rumble, wants_hidraw)
-        if any(wants_rumble.values()):  # which a claim with a hidraw device always does
+        watched = frozenset(
+            claimed.address
+            for claimed in world.prepared
+            if claimed.group and claimed.address in controllers and claimed.claim.uid != claim.uid
+        )
+        self._begun[claim.uid] = _Preparation(world.now, wants_rumble, wants_hidraw, watched)
+        if watched or any(wants_rumble.values()):  # a claim with a hidraw device wants rumble too
             self._changed()
+        world = await self._until(
+            world,
+            lambda world: not any(world.relay_state(address).seat for address in watched),
+            "The relay may still forward another gamepad to the device files of this one.",
+        )
         world = await self._until(
             world,
             lambda world: (
@@ -290,7 +307,7 @@ def _places(world: World, claim: Claim, order: str | None) -> list[str]:
     """
     recorded = (claimed for claimed in world.prepared if claimed.claim.uid == claim.uid)
     earlier = sorted(recorded, key=lambda claimed: claimed.place or 0)
-    present = preferred(world) if order == PAIRED else connected_first(world)
+    present = preferred(world) if order in (PAIRED, SWITCHED_ON) else connected_first(world)
     return [controller.address.dashes for controller in earlier] + [
         controller.address.dashes for controller in present
     ]
@@ -334,6 +351,13 @@ def _unmet(world: World, claim: Claim) -> Iterator[str]:
         asked = parameters_for(claim, allocation, Parameters)
         facts = world.mirrors(address), input_kind_of(world, address)
         yield from unmet(address, asked, *facts, admin_access=bool(allocation.admin_access))
+    for request in dict.fromkeys(allocation.request for allocation in _controllers(claim)):
+        allocations = [other for other in _controllers(claim) if other.request == request]
+        facts_by_address = {
+            address: (world.mirrors(address), input_kind_of(world, address))
+            for address in map(address_of, allocations)
+        }
+        yield from fixed_players(parameters_of(claim, allocations[0]), facts_by_address)
     yield from hidden_twins(
         {
             address_of(allocation): (
@@ -358,6 +382,7 @@ def _prepare(world: World, claim: Claim, allocation: Allocation, cdi: Path) -> P
     hidraw = world.hidraw(address)
     given = delivery(mirrors, parameters, kind, folder, numbered, hidraw=hidraw)
     place = place_of(claim, allocation) if parameters.puts_connected_first else None
+    group = allocation.request if takes_part(parameters, mirrors, kind) else ""
     device = Prepared(
         device=allocation.device,
         pool=allocation.pool,
@@ -366,7 +391,7 @@ def _prepare(world: World, claim: Claim, allocation: Allocation, cdi: Path) -> P
         annotations={
             **record(address, parameters, mirrors, hidraw=hidraw),
             **discovery_record(given, mirrors, folder),
-            **place_record(place, numbered),
+            **place_record(place, numbered, group),
         },
     )
     return deliver(device, given, cdi)

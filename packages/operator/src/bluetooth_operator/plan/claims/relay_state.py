@@ -23,6 +23,7 @@ from ..controllers.snapshots import snapshots_of
 from ..controllers.switching_off import idle_timeout
 from ..controllers.wake_press import gets_wake_press, is_awake
 from .device_limit import relayed_devices
+from .player_groups import disconnected_by, player_groups
 
 
 def desired_state(world: World) -> DesiredState:
@@ -43,6 +44,9 @@ def desired_state(world: World) -> DesiredState:
         peripherals,
         reserved[:MAX_RESERVED],
         reserved_joysticks=combined_parameters.reserved_numbers(world.prepared, joysticks=True),
+        player_groups=tuple(
+            tuple(address.colons for address in group) for group in player_groups(world)
+        ),
     )
 
 
@@ -75,6 +79,7 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
         hidraw=any(HIDRAW in asked.discovery for asked in parameters)
         or controller.address in world.awaiting_hidraw,
         cable=may_use_cable(world, controller),
+        disconnected_by=disconnected_by(world, controller),
     )
 
 

@@ -14,7 +14,7 @@ from collections.abc import Iterable, Sequence
 
 from bluezclient import Address, DeviceDescription, classify
 from draplugin import AttributeValue, Device, Taint, cut_string
-from uinputrelay import Snapshot, can_rumble, has_hidraw
+from uinputrelay import Snapshot, can_rumble, has_common_layout, has_hidraw
 from uinputrelay.lights import shown_by
 
 from ... import names
@@ -106,6 +106,7 @@ def _controller(world: World, controller: Controller) -> Device:
     }
     if input_kind := input_kind_of(world, controller.address):
         attributes["inputKind"] = input_kind
+        attributes["commonLayout"] = any(map(has_common_layout, snapshots_of(world, controller)))
     if reason := _why_unavailable(world, controller):
         attributes["unavailable"] = reason
         if input_kind and not world.taints_supported:

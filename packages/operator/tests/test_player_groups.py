@@ -1,0 +1,148 @@
+"""Which gamepads the relay may exchange, and what the operator tells it and the user about them."""
+
+import json
+from dataclasses import replace
+
+import pytest
+from bluetooth_operator.act.kubelet.prepare import ControllerHandler
+from bluetooth_operator.claims.exchange import fixed_players
+from bluetooth_operator.claims.parameters import Parameters
+from bluetooth_operator.plan.claims import player_groups
+from bluetooth_operator.plan.claims.relay_state import desired_state
+from bluetooth_operator.plan.claims.resource_slice import devices as published
+from bluezclient import Reason
+from draplugin import Allocation, Claim, ClaimRef, Refused
+from uinputrelay import AbsInfo, Observed, Snapshot
+
+from .conftest import PAD_NODE, mirror
+from .test_hidraw import TOUCHPAD
+from .test_peripherals import status_of
+from .test_players import DRIVER, HIGH, LOW, NAMED, home, prepare
+
+CHANGING = NAMED | {"order": "switchedOn"}
+GROUP = ((HIGH.colons, LOW.colons),)
+
+
+async def playing(build, parameters=CHANGING):
+    """A game has both pads. HIGH is on, and is player 1."""
+    world = home(build, on=HIGH)
+    _, records = await prepare(world, parameters, LOW, HIGH)
+    return replace(world, prepared=records)
+
+
+def with_seats(world, seats):
+    states = (replace(it, seat=seats.get(it.address, "")) for it in world.relay.peripherals)
+    return replace(world, relay=Observed(tuple(states)))
+
+
+@pytest.mark.parametrize(
+    ("order", "groups"), [("switchedOn", GROUP), ("paired", ()), ("connected", ()), ("address", ())]
+)
+async def test_only_with_the_new_order_the_relay_may_exchange_the_pads(build, order, groups):
+    assert desired_state(await playing(build, NAMED | {"order": order})).player_groups == groups
+
+
+async def test_an_earlier_release_can_read_the_record(build):
+    devices, _ = await prepare(home(build, on=HIGH), CHANGING, LOW, HIGH)
+    assert {json.loads(it.annotations["parameters"])["order"] for it in devices} == {"connected"}
+
+
+async def test_pads_of_different_claims_or_requests_are_never_exchanged(build):
+    world = await playing(build)
+    first, second = world.prepared
+    for changes in ({"claim": ClaimRef("other", "pad", "c2")}, {"group": "other"}, {"group": ""}):
+        apart = replace(world, prepared=(first, replace(second, **changes)))
+        assert desired_state(apart).player_groups == ()
+
+
+async def test_a_pad_that_a_second_claim_watches_keeps_its_mirror(build):
+    world = await playing(build)
+    watcher = replace(world.prepared[0], claim=ClaimRef("admin", "watch", "c2"), group="")
+    assert desired_state(replace(world, prepared=(*world.prepared, watcher))).player_groups == ()
+
+
+@pytest.mark.parametrize("relay_answers", [True, False])
+async def test_a_watcher_starts_only_when_its_pad_feeds_its_own_mirror(build, relay_answers):
+    world = with_seats(await playing(build), {LOW.colons: HIGH.colons, HIGH.colons: LOW.colons})
+    seconds = iter(range(1000))
+
+    def observe():
+        now = replace(world, awaiting_watcher=handler.awaiting_watcher())
+        if relay_answers and not desired_state(now).player_groups:
+            now = with_seats(now, {})
+        return build.at(now, build.now + next(seconds))
+
+    handler = ControllerHandler(observe)
+    allocation = Allocation("pad", DRIVER, "node-1", LOW.dashes, admin_access=True)
+    preparing = handler.prepare(Claim("admin", "watch", "c2", (allocation,)))
+    if relay_answers:
+        assert len(await preparing) == 1
+    else:
+        with pytest.raises(Refused, match="another gamepad"):
+            await preparing
+
+
+@pytest.mark.parametrize(("seat", "player"), [("", 2), (LOW.colons, 2), (HIGH.colons, 1)])
+async def test_the_peripheral_shows_the_player_whose_mirror_it_feeds(build, seat, player):
+    world = with_seats(await playing(build), {LOW.colons: seat})
+    cluster = replace(
+        build.cluster(peripherals=[build.peripheral_object()]), bonds=world.objects.bonds
+    )
+    assert status_of(replace(world, cluster=cluster)).player == player
+
+
+@pytest.mark.parametrize(
+    ("reason", "by"),
+    [
+        (Reason.ASLEEP, "device"),
+        (Reason.DISCONNECTED_BY_DEVICE, "device"),
+        (Reason.LINK_LOST, ""),
+        (Reason.DISCONNECTED_BY_REQUEST, ""),
+        (Reason.DISCONNECTED_BY_HOST, "node"),
+        (Reason.ADAPTER_POWERED_OFF, "node"),
+        (Reason.UNSPECIFIED, "node"),
+    ],
+)
+async def test_the_relay_learns_who_has_disconnected_a_pad(build, monkeypatch, reason, by):
+    monkeypatch.setattr(player_groups, "last_disconnection", lambda *_: (reason, 0))
+    causes = {
+        it.address: it.disconnected_by for it in desired_state(await playing(build)).peripherals
+    }
+    assert causes == {LOW.colons: by, HIGH.colons: ""}
+
+
+AXES = dict.fromkeys((0, 1, 2, 3, 4, 5, 16, 17), AbsInfo(128, 0, 255))
+BUTTONS = (304, 305, 307, 308, *range(310, 319))
+DUALSENSE = mirror(
+    Snapshot("Pad", 5, 0x054C, 0x0CE6, 1, types={0: (), 1: BUTTONS, 3: tuple(AXES)}, absinfo=AXES)
+)
+UNKNOWN = mirror(replace(PAD_NODE, vendor=0x1234))
+HIDRAW = {"discovery": frozenset({"hidraw", "udev"}), "feedback": frozenset({"rumble"})}
+REQUESTS = {
+    "two common pads": ({}, [DUALSENSE], [DUALSENSE], []),
+    "two pads of an unknown model": ({}, [UNKNOWN], [UNKNOWN], []),
+    "an unknown model": ({}, [UNKNOWN], [DUALSENSE], ["only with gamepads of its own model"]),
+    "a touchpad": ({}, [DUALSENSE, TOUCHPAD], [DUALSENSE], ["or its touchpad"]),
+    "only the joystick": ({"inputs": frozenset({"joystick"})}, [DUALSENSE, TOUCHPAD], [DUALSENSE], []),
+    "hidraw": (HIDRAW, [DUALSENSE], [DUALSENSE], ["asks for hidraw"] * 2),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("more", "first", "second", "told"), REQUESTS.values(), ids=REQUESTS)
+def test_the_user_learns_which_pads_keep_their_numbers(more, first, second, told):
+    pads = {LOW: (first, "gamepad"), HIGH: (second, "gamepad")}
+    messages = list(fixed_players(Parameters(order="switchedOn", **more), pads))
+    assert all(part in message for part, message in zip(told, messages, strict=True))
+
+
+async def test_a_pad_whose_touchpad_is_delivered_is_in_no_group(build):
+    world = home(build, on=HIGH)
+    states = (replace(it, nodes=(*it.nodes, TOUCHPAD)) for it in world.relay.peripherals)
+    _, records = await prepare(replace(world, relay=Observed(tuple(states))), CHANGING, LOW, HIGH)
+    assert [record.group for record in records] == ["", ""]
+
+
+@pytest.mark.parametrize(("node", "expected"), [(DUALSENSE, True), (UNKNOWN, False)])
+def test_the_slice_says_whether_a_pad_has_a_common_layout(build, node, expected):
+    world = build.world(device=build.pad(), relay=build.observed(node))
+    assert published(world)[0].attributes["commonLayout"] is expected

@@ -55,7 +55,7 @@ FORMATS = ("json", "yaml", "name")
 # must not make an abbreviation ambiguous: `claim --play 2` still means `--player 2`.
 _LATER_OPTIONS = {
     "claim": ("--players", "--preset", "--class"),
-    "use": ("--remove-mounts", "--hidraw"),
+    "use": ("--remove-mounts", "--hidraw", "--fixed-order"),
     "test": ("--hidraw",),
 }
 # The shortest time for which `pair --for` lets a radio listen, in seconds.
@@ -228,6 +228,11 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
         " for motion sensors, touchpad and adaptive triggers"
     )
     add("--hidraw", action="store_true", help=text)
+    text = (
+        "let each gamepad keep the player number that it has when the pod starts; otherwise the"
+        " first gamepad that is switched on becomes player 1"
+    )
+    add("--fixed-order", action="store_true", help=text)
     add(
         "--end-after",
         type=argument_types.duration,

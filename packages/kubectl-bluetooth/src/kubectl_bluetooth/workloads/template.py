@@ -5,12 +5,13 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from ..devices.claim_command import API_VERSION, DEVICE_CLASS, TOLERATES_SLEEP, request_name
 from ..devices.hidraw_parameters import HIDRAW, fitted
 from ..kubectl import Object
 from ..shared.diagnosis.cluster import MAX_NAME, Cluster, Workload, digest
+from ..shared.diagnosis.selection import SWITCHED_ON
 from ..shared.diagnosis.selector_mismatch import ATTRIBUTES, AVAILABLE, GAMEPAD, REMOTE
 from ..shared.objects import GROUP, Peripheral
 from ..shared.workloads import LABEL
@@ -47,6 +48,8 @@ class Requirements:
     wake_press: bool = True
     # Whether several gamepads are numbered in the order in which they were first paired.
     by_pairing: bool = False
+    # Whether the first of several gamepads that is switched on becomes player 1.
+    by_switching_on: bool = field(default=False, kw_only=True)
     # Whether the requests with the preset "game" also ask for the hidraw device.
     hidraw: bool = False
     # After how many seconds a controller that is off ends the pod; 0 for never.
@@ -59,8 +62,20 @@ def knows_order_paired(cluster: Cluster) -> bool:
     That value was released together with the device attribute inputKind, so this checks that every
     gamepad, keyboard and remote carries the attribute. Without any such device the result is false.
     """
+    return _has_every_input_device(cluster, "inputKind")
+
+
+def knows_order_switched_on(cluster: Cluster) -> bool:
+    """Return whether all operators of the cluster accept the claim parameter `order: switchedOn`.
+
+    That value was released together with the device attribute commonLayout.
+    """
+    return _has_every_input_device(cluster, "commonLayout")
+
+
+def _has_every_input_device(cluster: Cluster, attribute: str) -> bool:
     known = [
-        "inputKind" in controller.attributes
+        attribute in controller.attributes
         for controller in cluster.controllers
         if controller.attributes.keys() & {"joystick", "key", "inputKind"}
     ]
@@ -127,10 +142,19 @@ def _parts(requirements: Requirements) -> Iterator[tuple[Object, Object]]:
         requirements.named or requirements.preset in ("kiosk", "reader")
     ):
         preset = "reader" if requirements.preset == "reader" else "game"
-        order = "paired" if requirements.by_pairing and requirements.players > 1 else "connected"
+        order = _order(requirements, preset)
         yield _gamepads(requirements), _parameters(requirements, preset, player) | {"order": order}
     elif not requirements.named and requirements.preset == "reader":
         yield _one(requirements, "controller"), PRESETS["reader"]
+
+
+def _order(requirements: Requirements, preset: str) -> str:
+    """Return the parameter `order` of the request for any gamepads."""
+    if requirements.players <= 1 or not requirements.by_pairing:
+        return "connected"
+    # SDL itself orders the gamepads that have a hidraw device.
+    can_change = requirements.by_switching_on and preset == "game" and not requirements.hidraw
+    return SWITCHED_ON if can_change else "paired"
 
 
 def _parameters(requirements: Requirements, preset: str, earlier_players: int) -> Object:

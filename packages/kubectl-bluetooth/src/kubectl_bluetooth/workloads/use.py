@@ -33,7 +33,7 @@ from ..shared.diagnosis.programs import (
     revision_of,
     source_of,
 )
-from ..shared.diagnosis.selection import Selection
+from ..shared.diagnosis.selection import FIXED_ORDER_ANNOTATION, Selection
 from ..shared.finding import Finding
 from ..shared.objects import GROUP
 from ..shared.text import readable
@@ -44,6 +44,7 @@ from . import (
     hidapi_variable,
     hidraw_option,
     mount_removal,
+    player_order,
     preflight,
     restart_permission,
     scaling,
@@ -53,7 +54,7 @@ from . import (
 )
 from .container_choice import container_of
 from .steps import Step
-from .template import Requirements, knows_order_paired, template
+from .template import Requirements, knows_order_paired, knows_order_switched_on, template
 from .use_arguments import named_controllers, workload_and_devices
 
 
@@ -77,6 +78,7 @@ class Options:
     remove_mounts: bool = False
     hidraw: bool = False
     end_after: int = 0
+    fixed_order: bool = False
 
 
 @dataclass(frozen=True)
@@ -120,6 +122,7 @@ def use(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
             options.output,
             options.hidraw,
             options.end_after,
+            options.fixed_order,
         )
     )
     if options.undo and has_selection:
@@ -172,6 +175,7 @@ def _goal(
         host_users=spec.get("hostUsers") is not False,
         wake_press=options.wake_press,
         by_pairing=knows_order_paired(now),
+        by_switching_on=knows_order_switched_on(now) and not options.fixed_order,
         hidraw=options.hidraw,
         end_after=options.end_after,
     )
@@ -199,7 +203,8 @@ def _template_annotations(
     """Return the annotations for the claim template `wanted`: its revision, and its container.
 
     The revision marks it as the template that the workload was given last. The container is
-    recorded only if the user has named it, in this call of `use` or an earlier one.
+    recorded only if the user has named it, in this call of `use` or an earlier one. A third
+    annotation records --fixed-order.
     """
     last = program.templates[0] if program.templates else None
     revision = revision_of(last) if last else 0
@@ -207,6 +212,8 @@ def _template_annotations(
     marks = {REVISION: str(revision if is_same else revision + 1)}
     if container in (options.container, program.stated_container):
         marks[CONTAINER_ANNOTATION] = container
+    if options.fixed_order:
+        marks[FIXED_ORDER_ANNOTATION] = "true"
     return marks
 
 
@@ -358,8 +365,10 @@ def _creations(
     elif (
         program.templates[:1] != [now.templates[key_of(wanted)]]
         or (container or "") != program.stated_container
+        or Selection.of(wanted).fixed_order != Selection.of(program.templates[0]).fixed_order
     ):
-        change = {"metadata": {"annotations": {**marks, CONTAINER_ANNOTATION: container}}}
+        removed = dict.fromkeys((CONTAINER_ANNOTATION, FIXED_ORDER_ANNOTATION))
+        change = {"metadata": {"annotations": removed | marks}}
         arguments = ("patch", TEMPLATES, name, f"--patch={json.dumps(change)}")
         text = f"Record this choice on the ResourceClaimTemplate {name}"
         yield text, partial(kubectl.run, *arguments)
@@ -415,6 +424,7 @@ def _notes(now: Cluster, program: Program, goal: _Goal) -> Iterator[str]:
         selections = Selection.of(before), Selection.of(goal.template)
         yield from selection_change.comparison(now, program, *selections)
     yield from hidraw_option.notes(now, goal.template)
+    yield from player_order.notes(now, goal.template)
     containers = item["spec"]["template"]["spec"]["containers"]
     if others := ", ".join(
         container["name"] for container in containers if container["name"] != chosen

@@ -9,11 +9,15 @@ from __future__ import annotations
 import shlex
 from dataclasses import dataclass
 
-from ..objects import Object, parse_address
+from ..objects import GROUP, Object, parse_address
 from .cluster import Workload, devices_of, options, requests
 from .selector_mismatch import AVAILABLE, compared_with
 
 DEVICE_CLASS = "bluetooth-input"
+# The value of the claim parameter `order` with which the players can change.
+SWITCHED_ON = "switchedOn"
+# Marks a template for `use --fixed-order`, whose spec equals that of an earlier release.
+FIXED_ORDER_ANNOTATION = f"{GROUP}/fixed-order"
 
 
 @dataclass(frozen=True)
@@ -36,6 +40,8 @@ class Selection:
     is_kiosk: bool = False
     # After how many seconds a controller that is off ends the pod; 0 for never.
     end_after: int = 0
+    # Whether the user has asked that the gamepads keep their players.
+    fixed_order: bool = False
 
     @classmethod
     def of(cls, template: Object) -> Selection:
@@ -84,6 +90,7 @@ class Selection:
             hidraw,
             is_kiosk,
             end_after,
+            FIXED_ORDER_ANNOTATION in template.get("metadata", {}).get("annotations", {}),
         )
 
     def __str__(self) -> str:
@@ -106,6 +113,8 @@ class Selection:
             found["--no-wake-press"] = []
         if self.hidraw:
             found["--hidraw"] = []
+        if self.fixed_order:
+            found["--fixed-order"] = []
         if self.end_after:
             minutes, seconds = divmod(self.end_after, 60)
             found["--end-after"] = [f"{self.end_after}s" if seconds else f"{minutes}m"]

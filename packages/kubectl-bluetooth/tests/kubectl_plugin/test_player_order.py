@@ -1,0 +1,42 @@
+"""When `use` lets the players change, and what it says about that."""
+
+import pytest
+from kubectl_bluetooth.shared.diagnosis.selection import FIXED_ORDER_ANNOTATION, Selection
+from kubectl_bluetooth.workloads import player_order
+from kubectl_bluetooth.workloads.template import Requirements, knows_order_switched_on, template
+
+from .test_diagnosis import GAME, PAD, TV, cluster_with
+
+COMMON = PAD | {"commonLayout": True}
+OTHER = PAD | {"commonLayout": False}
+CHOICES = {
+    "two players": ([COMMON, TV | {"commonLayout": False}], {}, "switchedOn"),
+    "an unknown model": ([OTHER], {}, "switchedOn"),
+    "one operator of 0.5.0": ([COMMON, TV], {}, "paired"),
+    "no controller": ([], {}, "paired"),
+    "one player": ([COMMON], {"players": 1}, "connected"),
+    "hidraw": ([COMMON], {"hidraw": True}, "paired"),
+    "a program that only reads": ([COMMON], {"preset": "reader"}, "paired"),
+}
+
+
+def template_for(devices, **more):
+    knows = knows_order_switched_on(cluster_with(*devices))
+    options = {"players": 2, "by_pairing": True, "by_switching_on": knows}
+    return template(GAME, Requirements(**options | more))
+
+
+@pytest.mark.parametrize(("devices", "more", "order"), CHOICES.values(), ids=CHOICES)
+def test_the_players_change_only_where_that_works_and_the_plan_says_so(devices, more, order):
+    wanted = template_for(devices, **more)
+    (block,) = wanted["spec"]["spec"]["devices"]["config"]
+    assert block["opaque"]["parameters"]["order"] == order
+    said = " ".join(player_order.notes(cluster_with(*devices), wanted))
+    assert ("can change after a long pause" in said) is (order == "switchedOn")
+
+
+@pytest.mark.parametrize("is_chosen", [True, False])
+def test_advice_repeats_fixed_order_only_if_the_user_has_chosen_it(is_chosen):
+    wanted = template_for([PAD])
+    wanted["metadata"]["annotations"] = {FIXED_ORDER_ANNOTATION: "true"} if is_chosen else {}
+    assert ("--fixed-order" in Selection.of(wanted).command(GAME)) is is_chosen

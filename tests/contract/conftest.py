@@ -29,6 +29,8 @@ from harness.scenario.steps import wait_for_devices
 from harness.scenario.waiting import until
 from harness.vm.machines import RESULTS
 
+from .test_use_with_helm import Game
+
 
 @pytest.fixture(scope="module")
 def generation() -> Generation | None:
@@ -156,3 +158,12 @@ async def player(stage: Stage, the_gamepad: Scenario) -> Scenario:
     return await stage.playing(
         the_gamepad, the_gamepad.claim_manifest(), the_gamepad.pod_manifest()
     )
+
+
+@pytest_asyncio.fixture(loop_scope="module")
+async def game(stage, client, room, node_in_guest, plugin):
+    """The only Deployment of the namespace, which is deleted at the end."""
+    game = Game(stage, client, room, node_in_guest, plugin)
+    yield game
+    await game.kubectl("delete", "deployments,resourceclaimtemplates", "--all")
+    await stage.without_pods()

@@ -7,7 +7,6 @@ import shlex
 from pathlib import Path
 
 import pytest
-import pytest_asyncio
 from draplugin.kube import PODS
 
 from harness.bluetooth.controllers import DualSense
@@ -18,7 +17,7 @@ from harness.scenario.scenario import DUALSENSE
 from harness.scenario.steps import READER
 from harness.scenario.waiting import until
 
-from .test_use_with_helm import DEPLOYMENTS, Game, deploy, pair
+from .test_use_with_helm import DEPLOYMENTS, deploy, pair
 
 pytestmark = [
     pytest.mark.cluster,
@@ -27,14 +26,6 @@ pytestmark = [
     pytest.mark.timeout(1200),
 ]
 LEFTOVERS = Path("/dev/input/by-request")
-
-
-@pytest_asyncio.fixture(loop_scope="module")
-async def game(stage, client, room, node_in_guest, plugin):
-    game = Game(stage, client, room, node_in_guest, plugin)
-    yield game
-    await game.kubectl("delete", "deployments,resourceclaimtemplates", "--all")
-    await stage.without_pods()
 
 
 def python(program):

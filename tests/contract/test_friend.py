@@ -4,28 +4,19 @@ The shards run this with and without device taints.
 """
 
 import pytest
-import pytest_asyncio
 
 from harness.bluetooth.controllers import DualSense
 from harness.scenario.plugin import expect, succeed
 from harness.scenario.scenario import DUALSENSE
 
 from .test_conversion import deploy_reader, doctor, reads, run_as_printed
-from .test_use_with_helm import Game, pair
+from .test_use_with_helm import pair
 
 pytestmark = [
     pytest.mark.cluster,
     pytest.mark.asyncio(loop_scope="module"),
     pytest.mark.timeout(1200),
 ]
-
-
-@pytest_asyncio.fixture(loop_scope="module")
-async def game(stage, client, room, node_in_guest, plugin):
-    game = Game(stage, client, room, node_in_guest, plugin)
-    yield game
-    await game.kubectl("delete", "deployments,resourceclaimtemplates", "--all")
-    await stage.without_pods()
 
 
 @pytest.mark.parametrize(

@@ -20,7 +20,7 @@ from harness.scenario.waiting import until
 
 from .test_conversion import doctor, run_as_printed
 from .test_shared_radio import modelled
-from .test_use_with_helm import DEPLOYMENTS, SECONDS, Game, pair
+from .test_use_with_helm import DEPLOYMENTS, SECONDS, pair
 
 pytestmark = [
     pytest.mark.cluster,
@@ -52,14 +52,6 @@ async def pads(stage, plugin):
         with plugin.start("rename", pad.address, name) as terminal:
             await succeed(terminal)
     return found
-
-
-@pytest_asyncio.fixture(loop_scope="module")
-async def game(stage, client, room, node_in_guest, plugin):
-    game = Game(stage, client, room, node_in_guest, plugin)
-    yield game
-    await game.kubectl("delete", "deployments,resourceclaimtemplates", "--all")
-    await stage.without_pods()
 
 
 async def only_on(pads, name):

@@ -11,6 +11,7 @@ import os
 import shutil
 import subprocess
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -19,6 +20,7 @@ from bluetooth_operator.names import FORMAT_ANNOTATION, KEY_LABEL
 from draplugin.kube import PODS, SECRETS, Object
 
 from harness.bluetooth import inputs
+from harness.bluetooth.controllers import DualSense
 from harness.bluetooth.dongle import Dongle
 from harness.cluster.node.runner import Node
 from harness.scenario.installation import (
@@ -30,10 +32,12 @@ from harness.scenario.installation import (
     install,
     uninstall,
 )
-from harness.scenario.scenario import KEYS, PHYS_PREFIX, Scenario
+from harness.scenario.scenario import DUALSENSE, KEYS, PHYS_PREFIX, Scenario
 from harness.scenario.steps import button_down, same_descriptors, start_reader, turn_on
 from harness.scenario.system import DEPLOY, NAMESPACE
 from harness.scenario.waiting import until_objects
+
+from .test_switched_on import exchanged, long_pause, paired
 
 pytestmark = [
     pytest.mark.cluster,
@@ -235,3 +239,32 @@ async def test_a_rollback_to_a_relay_without_rumble_ends_the_mirror_and_evicts_i
     await turn_on(gamepad)
     await gamepad.start_pod()
     await gamepad.press()
+
+
+async def test_exchanged_players_outlast_an_update_and_a_rollback_returns_each_to_its_own(
+    game, stage, programs_image, product, node_in_guest, earlier, updated
+):
+    await asyncio.to_thread(install, node_in_guest, *updated)
+    pads = [await stage.controller(name, DualSense, DUALSENSE) for name in ("red", "blue")]
+    red, blue = await paired(stage, *pads)
+    await exchanged(game, programs_image, red, blue)
+
+    async def replace_all(replace):
+        replaced = [(app, pod) for app in (OPERATOR, RELAY) for pod in await product.pods(app)]
+        await asyncio.to_thread(replace)
+        for app, pod in replaced:
+            await product.wait_until_replaced(app, pod)
+
+    await replace_all(partial(node_in_guest.kubectl, "-n", NAMESPACE, "rollout", "restart", "ds"))
+    await long_pause()
+    for pad, number in ((red, 2), (blue, 1)):
+        await turn_on(pad)
+        await game.presses(pad, number)
+
+    await replace_all(partial(install, node_in_guest, *earlier))
+    for pad, number in ((blue, 2), (red, 1)):
+        await turn_on(pad)
+        await game.presses(pad, number)
+    # The step of UPGRADING.md, without which the next pod would not start.
+    await game.plugin("use", "deployment/game", "--players", "2")
+    await game.restarts_with(red, blue)

@@ -122,14 +122,6 @@ class Game:
             yield seen
 
 
-@pytest_asyncio.fixture(loop_scope="module")
-async def game(stage, client, room, node_in_guest, plugin):
-    game = Game(stage, client, room, node_in_guest, plugin)
-    yield game
-    await game.kubectl("delete", "deployments,resourceclaimtemplates", "--all")
-    await stage.without_pods()
-
-
 async def test_the_evening(game, pads, helm_in_guest, programs_image, tmp_path):
     drawer, hand, friend, new = pads
     await game.kubectl("apply", "-k", str(COMPONENT))  # as ./install does

@@ -21,7 +21,7 @@ from harness.cluster.components import KUBERNETES_SERVICE
 from harness.scenario import web
 from harness.scenario.scenario import DUALSENSE, REMOTE
 
-from .test_use_with_helm import game, pair  # noqa: F401
+from .test_use_with_helm import pair
 
 pytestmark = [
     pytest.mark.cluster,
@@ -115,7 +115,7 @@ async def test_a_friends_pad_reaches_the_game_without_kubectl(
     phone,
     stage,
     the_gamepad,
-    game,  # noqa: F811
+    game,
     programs_image,
 ):
     friend = await stage.controller("friend", DualSense, DUALSENSE)

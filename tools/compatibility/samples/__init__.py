@@ -15,6 +15,7 @@ from . import (
     installer,
     keys,
     logins,
+    players,
     workloads,
 )
 from .gamepad import BOND, MIRROR, OBSERVED, SNAPSHOT, world
@@ -26,5 +27,5 @@ def write(folder: Path) -> None:
     """Write all samples to a folder."""
     gamepad.write(folder)  # first, because it writes the key file
     others = (backup, claim_options, drivers, fleet, identity, installer, keys, logins, workloads)
-    for module in (*others, hidraw_and_cable):
+    for module in (*others, hidraw_and_cable, players):
         module.write(folder)

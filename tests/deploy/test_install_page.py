@@ -10,7 +10,7 @@ import shlex
 
 import pytest
 
-from harness.cluster.kubectl import Kubectl
+from harness.cluster.kubectl import Kubectl, KubectlError
 from harness.pages import ROOT, block
 from tools.manifests import KUBECTL_PAGE
 
@@ -37,7 +37,14 @@ def kubectl(empty_cluster, monkeypatch: pytest.MonkeyPatch) -> Kubectl:
 
 def install(kubectl: Kubectl) -> None:
     for command in commands("With kubectl"):
-        kubectl(*command)
+        first, _, otherwise = shlex.join(command).partition(" '||' kubectl ")
+        try:
+            kubectl(*shlex.split(first))
+        except KubectlError:
+            if not otherwise:
+                raise
+            kubectl(*shlex.split(otherwise))
+    assert kubectl.get("deviceclass", "bluetooth-input")
 
 
 def read_every_kind(kubectl: Kubectl) -> None:

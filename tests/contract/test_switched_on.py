@@ -1,10 +1,10 @@
 """The first gamepad that is switched on is player 1, in RetroArch and for SDL."""
 
 import asyncio
+import inspect
 import re
 import shlex
 from functools import partial
-from pathlib import Path
 
 import pytest
 import pytest_asyncio
@@ -15,6 +15,7 @@ from uinputrelay.engine._seating import HOLD
 from harness.bluetooth.controllers import DualSense
 from harness.bluetooth.controllers.outputs import shown_by
 from harness.pages import ROOT
+from harness.scenario import sdl_controls
 from harness.scenario.installation import RELAY
 from harness.scenario.scenario import DUALSENSE
 from harness.scenario.waiting import until
@@ -206,7 +207,7 @@ async def test_sdl_sees_each_control_of_each_model_as_itself_on_every_mirror(
     models = ("dualsense", "dualshock", "xbox-series", "xbox-elite", "xbox-one-s", "8bitdo")
     pads = {model: await modelled(stage, model) for model in models}
     await paired(stage, *pads.values())
-    program = f"python3 -c {shlex.quote(read_program())}"
+    program = f"python3 -c {shlex.quote(inspect.getsource(sdl_controls))}"
     await start_game(game, programs_image, program, len(pads))
     seen = {}
     for mirror, owner in pads.items():
@@ -226,7 +227,3 @@ async def test_sdl_sees_each_control_of_each_model_as_itself_on_every_mirror(
         assert len(own) >= 25, (model, own)
         without_share = partial(filter, "player1 misc1".__ne__)
         assert list(without_share(names)) == list(without_share(own)), (model, mirror)
-
-
-def read_program():
-    return Path(__file__).with_name("sdl_controls.py").read_text()

@@ -50,7 +50,7 @@ def attributes() -> set[str]:
         address_type="public", uuids=uuids,
     )  # fmt: skip
     found = resource_slice._description_attributes(description, alias="")
-    from_snapshots = {*inputid.CLASSES, "inputKind", "rumble", "lights", "hidraw"}
+    from_snapshots = {*inputid.CLASSES, "inputKind", "commonLayout", "rumble", "lights", "hidraw"}
     return {"address", "connected", "unavailable", *found, *from_snapshots}
 
 

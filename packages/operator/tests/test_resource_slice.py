@@ -41,6 +41,7 @@ def test_a_connected_pad_has_attributes_from_bluetoothd_and_its_input_nodes(buil
                 "lights": True,
                 "hidraw": True,
                 "inputKind": "gamepad",
+                "commonLayout": False,  # this pad lacks most controls of a DualSense
             },
         ),
         Device(
@@ -105,6 +106,7 @@ def test_a_pad_stays_listed_by_its_stored_bond_when_its_radio_is_unplugged(build
         "lights": True,
         "hidraw": True,
         "inputKind": "gamepad",
+        "commonLayout": False,
     }
     assert pad.taints == (DISCONNECTED, NO_NODE)
     assert bus.taints == (Taint("bluetooth.liken.sh/disconnected", "NoSchedule"),)

@@ -139,7 +139,7 @@ def expected_attributes() -> Mapping[Address, tuple[str, Attributes]]:
 
 def own_attributes(device: Object) -> Attributes:
     """The attributes from the bond. The fake relay adds those of a DualSense, bluetoothd an icon."""
-    of_dualsense = ("inputKind", "joystick", "lights", "hidraw")
+    of_dualsense = ("inputKind", "commonLayout", "joystick", "lights", "hidraw")
     others = ("address", "connected", "addressType", "icon", *of_dualsense)
     return {
         name: next(iter(value.values()))

@@ -28,9 +28,6 @@ MAX_NODES = 32  # per peripheral
 MAX_RESERVED = 1024
 MAX_ADDRESS = 64  # characters
 MAX_TEXT = 4096  # characters
-# The values of ``DesiredPeripheral.disconnected_by``.
-BY_DEVICE = "device"
-BY_NODE = "node"
 
 
 @dataclass(frozen=True)

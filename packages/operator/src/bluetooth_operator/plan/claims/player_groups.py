@@ -3,21 +3,20 @@
 from __future__ import annotations
 
 from bluezclient import Address, Reason
-from uinputrelay.model import BY_DEVICE, BY_NODE
 
 from ...world import World, derived
 from ..controllers.connected_condition import last_disconnection
 from ..controllers.controller import Controller, is_reachable
 
 _DISCONNECTED_BY = {
-    Reason.ASLEEP: BY_DEVICE,
-    Reason.DISCONNECTED_BY_DEVICE: BY_DEVICE,
-    Reason.DISCONNECTED_BY_HOST: BY_NODE,
-    Reason.HOST_SUSPENDED: BY_NODE,
-    Reason.ADAPTER_POWERED_OFF: BY_NODE,
-    Reason.ADAPTER_REMOVED: BY_NODE,
+    Reason.ASLEEP: "device",
+    Reason.DISCONNECTED_BY_DEVICE: "device",
+    Reason.DISCONNECTED_BY_HOST: "node",
+    Reason.HOST_SUSPENDED: "node",
+    Reason.ADAPTER_POWERED_OFF: "node",
+    Reason.ADAPTER_REMOVED: "node",
     # This is the reason of a connection that ended while no operator ran, as in an update.
-    Reason.UNSPECIFIED: BY_NODE,
+    Reason.UNSPECIFIED: "node",
 }
 
 
@@ -44,6 +43,6 @@ def disconnected_by(world: World, controller: Controller) -> str:
     if not is_in_group or is_reachable(world, controller):
         return ""
     if not world.bluez.available:
-        return BY_NODE
+        return "node"
     reason, _ = last_disconnection(world, controller)
     return _DISCONNECTED_BY.get(reason, "")

@@ -48,7 +48,8 @@ def walk(models, caplog: pytest.LogCaptureFixture, capsys: pytest.CaptureFixture
     return run_alone
 
 
-FIXED_SEEDS = first_is_quick(range(6))
+# In the last walk, a pad of a blocked radio is unpaired while its PairingRequest is still open.
+FIXED_SEEDS = first_is_quick([*range(6), 3548578189])
 
 
 @pytest.mark.parametrize("seed", [int(os.environ["WALK"])] if "WALK" in os.environ else FIXED_SEEDS)

@@ -166,7 +166,10 @@ def judge(world: World, key: BondKey, copies: KeyFacts) -> BondState:
     here = stored if stored is not None and stored.adapter == key[0] else None
     rows = (
         # A request has just made the key, and nothing has invalidated the key since.
-        (pairing_record is not None and _is_valid(world, key, pairing_record), BondState.NEWER),
+        (
+            pairing_record is not None and _is_valid(world, key, keys, pairing_record),
+            BondState.NEWER,
+        ),
         (here is not None and same_digests(keys, digests(here.files)), BondState.STORED),
         (copies.is_known and copies.is_unread, BondState.UNREAD),
         (receipt(key, keys, is_held=True) in held_receipts(world), BondState.HELD),
@@ -197,7 +200,7 @@ def _is_of_this_history(world: World, key: BondKey, copies: KeyFacts) -> bool:
     return receipt(key, copies.keys) in world.receipts
 
 
-def _is_valid(world: World, key: BondKey, pairing_record: PairingRecord) -> bool:
+def _is_valid(world: World, key: BondKey, keys: Digests, pairing_record: PairingRecord) -> bool:
     """Return whether the key that a recorded pairing has made is still to be saved in the Secret.
 
     That is not the case if the Secret already contains this or a later pairing, or if another
@@ -222,7 +225,10 @@ def _is_valid(world: World, key: BondKey, pairing_record: PairingRecord) -> bool
     if device in world.objects.peripherals or device in world.objects.unread:
         return True
     # Neither object exists. That is expected only for a first pairing whose request is still open.
-    return not pairing_record.had_secret and pairing_record.request in open_requests(world)
+    # A receipt shows that the key was saved and then unpaired. The request can outlast that,
+    # because an unpairing does not wait for a radio that is blocked or unplugged.
+    was_saved = pairing_record.had_secret or receipt(key, keys) in world.receipts
+    return not was_saved and pairing_record.request in open_requests(world)
 
 
 def _was_unpaired(world: World, key: BondKey, pairing_record: PairingRecord | None) -> bool:

@@ -159,10 +159,10 @@ async def test_all_follows_the_player_and_no_other_pod_reads_the_wrong_gamepad(
     assert red.button_values() == [1, 0]
 
 
-async def test_a_gamepad_plays_on_while_the_owner_of_its_mirror_is_unpaired(
+async def test_an_unpairing_ends_although_the_gamepads_are_exchanged(
     game, dualsenses, programs_image
 ):
-    """Where devices have taints, the unpairing then evicts the pod, and the next one has Blue."""
+    """The unpairing waits for the end of the pod, and the next pod has only Blue."""
     red, blue = dualsenses
     await exchanged(game, programs_image, red, blue)
     await game.client.delete(PERIPHERALS, red.name)

@@ -74,10 +74,13 @@ def _can_start(client: ApiClient, pod: Object) -> bool:
 
 
 @contextmanager
-def kubelets(client: ApiClient, namespace: str) -> Iterator[set[str]]:
+def kubelets(
+    client: ApiClient, namespace: str, ends_after: float = _ENDS_AFTER
+) -> Iterator[set[str]]:
     """Act as the kubelet for the scheduled pods of a namespace while the block runs.
 
-    Yield a set that collects the UIDs of all pods that were seen.
+    Yield a set that collects the UIDs of all pods that were seen. A deleted pod ends after
+    `ends_after` seconds.
     """
     path = f"/api/v1/namespaces/{namespace}/pods"
     stop = threading.Event()
@@ -94,7 +97,7 @@ def kubelets(client: ApiClient, namespace: str) -> Iterator[set[str]]:
                     is_waiting = "nodeName" in pod["spec"] and pod["status"]["phase"] == "Pending"
                     if is_waiting and _can_start(client, pod):
                         client.patch(f"{own}/status", {"status": _started(pod)})
-                elif time.monotonic() > ending.setdefault(uid, time.monotonic()) + _ENDS_AFTER:
+                elif time.monotonic() > ending.setdefault(uid, time.monotonic()) + ends_after:
                     client.patch(f"{own}/status", {"status": {"phase": "Succeeded"}})
                     client.call(
                         "DELETE", own, {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}}

@@ -322,6 +322,97 @@ def friend_has_left(den):
     den.publish(on="hand friend", more={"friend": {"unavailable": "unpairing"}})
 
 
+def set_status(den, name, **status):
+    metadata = {"name": NAMES[name]}
+    den.apply({"apiVersion": f"{DRIVER}/v1alpha1", "kind": "Peripheral", "metadata": metadata})
+    change = ("--subresource=status", "--type=merge", "-p", json.dumps({"status": status}))
+    den.kubectl("patch", "peripheral", NAMES[name], *change)
+
+
+def player_1_is_off(den):
+    den.publish(on="drawer hand")
+    use(den, "--players=4")
+    den.wait_for("drawer", "hand")
+    set_status(den, "drawer", player=1)
+    set_status(den, "hand", player=2)
+    den.publish(on="hand", off="drawer")
+
+
+def follow_and_number_the_players(den, finding):
+    (before,) = den.items("pods")
+    den.follow(finding)
+    assert den.items("pods")[0]["metadata"]["uid"] != before["metadata"]["uid"]
+    set_status(den, "drawer", player=2)
+    set_status(den, "hand", player=1)
+
+
+def kodi_has_the_pad(den, *arguments):
+    den.apply(game(name="kodi"))
+    den.plugin("use", "kodi", *arguments, "--timeout=0", "--force")
+
+
+def one_pad_was_taken_to_a_console(den):
+    """The game waits for Kodi. No taint keeps the pad with the refused key from a claim."""
+    den.publish(on="hand", off="drawer")
+    refused = {"type": "Ready", "status": "False", "reason": "KeyMissing", "message": "Pair it."}
+    set_status(den, "drawer", conditions=[refused | {"lastTransitionTime": "2026-01-01T00:00:00Z"}])
+    set_status(den, "hand")
+    kodi_has_the_pad(den, "--players=4")
+    den.wait_for("drawer", "hand")
+    use(den, HAND, NAMES["drawer"])
+
+
+def follow_and_pair_again(den, finding):
+    den.follow(finding)
+    diagnosis(den, "problem", "drawer .* Pair it.*kubectl bluetooth pair A0:")
+    set_status(den, "drawer", conditions=[])
+
+
+def kodi_was_revived(den):
+    running(den, "--players=4")
+    kodi_has_the_pad(den)
+
+
+def kodi_was_revived_and_a_friend_has_come(den):
+    set_alias(den, "hand")
+    running(den, "--players=4")
+    kodi_has_the_pad(den, "hand")
+    den.publish(on="hand friend")
+
+
+def got_only_the_pad_in_the_drawer(den):
+    kodi_has_the_pad(den)
+    den.wait_for("hand")
+    den.publish(on="hand", off="drawer")
+    den.apply(game())
+    assert "take turns" in den.plugin("use", "game", "--players=2")
+
+
+def a_named_pad_is_gone(den):
+    den.publish(on="hand friend")
+    set_status(den, "hand")
+    set_status(den, "friend")
+    stopped = game()
+    stopped["spec"]["replicas"] = 0
+    use(den, HAND, NAMES["friend"], item=stopped)
+    den.kubectl("delete", "peripheral", NAMES["friend"])
+    den.publish(on="hand")
+    kodi_has_the_pad(den)
+    den.wait_for("hand")
+
+
+def follow_the_refusal_of_switch(den, _):
+    refusal = den.plugin("switch", "game", "--yes", status=3)
+    assert "--replicas=0" not in refusal
+    den.follow({"command": re.search("other controllers, run:\n(.*)", refusal)[1]})
+    den.plugin("switch", "game", "--yes")
+
+
+def chart_renamed_its_container(den):
+    running(den, "--container=game")
+    patch_pods(den, containers=[container("app"), {"$patch": "replace"}])
+
+
 def follow_and_finish_unpairing(den, finding):
     den.follow(finding)
     den.wait_for("hand")
@@ -366,6 +457,7 @@ class Mishap(NamedTuple):
     happen: Callable
     cause: str
     repair: Callable = follow
+    status: str = "problem"
 
 
 MISHAPS = [
@@ -400,6 +492,13 @@ MISHAPS = [
     Mishap(rule_taints_the_pad, "DeviceTaintRule broken", lambda den, _: den.kubectl("delete", "devicetaintrule", "broken")),
     Mishap(is_paused, "It is paused.*kubectl rollout resume"),
     Mishap(friend_has_left, "friend .* is being unpaired.*kubectl rollout restart", follow_and_finish_unpairing),
+    Mishap(player_1_is_off, "Player 1 is drawer.*bluetooth switch", follow_and_number_the_players, "warning"),
+    Mishap(one_pad_was_taken_to_a_console, "in use by deployment .*/kodi.*bluetooth switch", follow_and_pair_again),
+    Mishap(kodi_was_revived, "can lose its controllers to .*/kodi.*bluetooth switch", follow, "warning"),
+    Mishap(kodi_was_revived_and_a_friend_has_come, "friend .* has room for it.*bluetooth switch"),
+    Mishap(got_only_the_pad_in_the_drawer, "drawer .* off. hand .* in use by .*/kodi.*bluetooth switch", follow, "warning"),
+    Mishap(a_named_pad_is_gone, "next pod will not start.*address A0:00:00:00:00:02", follow_the_refusal_of_switch, "warning"),
+    Mishap(chart_renamed_its_container, r"No container has the claim.*use deployment/game -n \S+ --players 1$"),
 ]  # fmt: skip
 
 
@@ -455,13 +554,13 @@ def test_doctor_names_the_cause_and_its_advice_repairs_it(den, mishap):
         accept=has_its_new_pod,
         seconds=90,
     )
-    diagnosis(den, "problem", mishap.cause)
-    (finding,) = about_the_game(den.findings(), "problem", mishap.cause)
+    diagnosis(den, mishap.status, mishap.cause)
+    (finding,) = about_the_game(den.findings(), mishap.status, mishap.cause)
     mishap.repair(den, finding)
     diagnosis(
         den,
         "ok",
-        rf"It has .*{HAND.upper().replace('-', ':')}\)\.(?! The claim is in its container vpn)",
+        rf"It has .*{HAND.upper().replace('-', ':')}\)[.,](?! The claim is in its container vpn)",
     )
 
 

@@ -148,15 +148,22 @@ class Home:
         path = ":".join((*map(str, folders), os.environ["PATH"]))
         environment = {"PATH": path, "KUBECONFIG": str(self._kubectl.kubeconfig), "HOME": "/tmp"}
         assert finding["command"]
-        subprocess.run(
-            ["sh", "-ec", finding["command"]], env=environment, check=True, cwd=DEPLOY.parent
-        )
+        # A person would answer the question of `switch`.
+        command = finding["command"] + " --yes" * ("bluetooth switch" in finding["command"])
+        subprocess.run(["sh", "-ec", command], env=environment, check=True, cwd=DEPLOY.parent)
 
 
 COMPONENT = str(DEPLOY / "components/claim-by-annotation")
 
 
+def has_component(kubectl):
+    """Kubernetes serves MutatingAdmissionPolicy since 1.36."""
+    return "mutatingadmissionpolicies" in kubectl("api-resources", "--output=name")
+
+
 def add_component(client, kubectl):
+    if not has_component(kubectl):
+        return
     kubectl(*APPLY, "-k", COMPONENT)
     probe = pod_with({f"{DRIVER}/claim": "t"})
     path = f"/api/v1/namespaces/default/pods{DRY_RUN}"
@@ -165,9 +172,14 @@ def add_component(client, kubectl):
     )
 
 
+def remove_component(kubectl):
+    if has_component(kubectl):
+        kubectl("delete", "-k", COMPONENT)
+
+
 @pytest.fixture
 def without_component(nodes, client, kubectl):
-    kubectl("delete", "-k", COMPONENT)
+    remove_component(kubectl)
     yield
     add_component(client, kubectl)
 
@@ -180,7 +192,7 @@ def nodes(client, deployed):
         client.create(NODES, {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name}})
         standin.ready_node(client, name)
     yield
-    kubectl("delete", "-k", COMPONENT)
+    remove_component(kubectl)
     kubectl("delete", "node", "attic", "den")
     kubectl("delete", "deviceclass", "bluetooth-input", "--ignore-not-found")
 

@@ -16,7 +16,7 @@ from typing import Any
 from . import __version__, argument_types, printed_commands
 from .kubectl import Kubectl, KubectlError
 from .problem import FAILED, INTERRUPTED, OK, USAGE, Problem
-from .terminal import Terminal
+from .terminal import WAITING, Terminal
 
 EPILOG = """\
 exit status:
@@ -135,7 +135,7 @@ def parser() -> argparse.ArgumentParser:
     _add_pair_options(add("pair", "Pair a controller, a keyboard or another device"))
     _add_use_options(add("use", "Give controllers to a Deployment or a StatefulSet", ("yaml",)))
     _add_switch_options(
-        add("switch", "Start a workload, and stop the workloads that have its controllers", ())
+        add("switch", "Let a workload play now, and stop the workloads that are in its way", ())
     )
     _add_test_options(add("test", "Try a controller in a pod, and print a report", formats=()))
     add("list", "List the paired devices, and the pods that use them", (*FORMATS, "wide"))
@@ -246,7 +246,7 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
     add(
         "--page-only",
         action="store_true",
-        help="allow the web page to restart the workload, and leave its controllers as they are",
+        help="allow the web page to restart or play the workload, and change nothing else",
     )
     add("--undo", action="store_true", help="take the controllers away from the workload again")
     add("--dry-run", action="store_true", help="print what would be done, and change nothing")
@@ -274,7 +274,12 @@ def _add_switch_options(command: argparse.ArgumentParser) -> None:
         nargs="+",
         help="deployment/NAME or statefulset/NAME; a NAME alone means a Deployment",
     )
-    add("--yes", action="store_true", help="do not ask before other workloads are stopped")
+    add("--yes", action="store_true", help="do not ask before workloads are stopped or restarted")
+    text = (
+        "continue even if an owner or an autoscaler sets the replicas of a workload, or if a"
+        " waiting pod that cannot be stopped may take the controllers"
+    )
+    add("--force", action="store_true", help=text)
     add("--dry-run", action="store_true", help="print what would be done, and change nothing")
     add(
         "--timeout",
@@ -752,8 +757,14 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 def _fail(message: str, status: int) -> int:
     """Print an error message to stderr, and return the given exit status."""
+    if not sys.stderr.isatty():
+        print(message, file=sys.stderr)
+        return status
     # The carriage return lets the message overwrite the text of Terminal.wait().
-    print(f"\r{message}", file=sys.stderr)
+    print(f"\r{' ' * len(WAITING)}\r", end="", file=sys.stderr)
+    terminal = Terminal()
+    for line in message.splitlines():
+        terminal.say(line)  # this wraps a line between its words
     return status
 
 

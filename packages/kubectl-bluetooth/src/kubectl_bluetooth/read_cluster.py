@@ -20,6 +20,8 @@ CLAIMS, TEMPLATES, CLASSES, SLICES = (
 )
 OUR_SLICES = (SLICES, f"--field-selector=spec.driver={GROUP}")
 _EVENTS = ("events", "--field-selector=involvedObject.kind=Pod")
+# The field managers of a workload show which tool applies it.
+WITH_MANAGERS = "--show-managed-fields"
 _NEEDED = ("pods", CLAIMS, TEMPLATES, CLASSES, PERIPHERALS)
 _OPTIONAL = ("deployments.apps", "statefulsets.apps", "daemonsets.apps", "nodes")
 
@@ -77,14 +79,14 @@ def _objects(kubectl: Kubectl, namespace: str) -> list[Object]:
     kind is listed separately, and nodes and workloads are left out if they are forbidden.
     """
     try:
-        return kubectl.items(",".join((*_NEEDED, *_OPTIONAL)), "--all-namespaces")
+        return kubectl.items(",".join((*_NEEDED, *_OPTIONAL)), "--all-namespaces", WITH_MANAGERS)
     except KubectlError as error:
         if error.reason != "Forbidden":
             raise
 
     def of_kind(kind: str) -> list[Object]:
         try:
-            return _items(kubectl, namespace, kind)
+            return _items(kubectl, namespace, kind, WITH_MANAGERS)
         except KubectlError as error:
             if kind in _NEEDED or error.reason != "Forbidden":
                 raise

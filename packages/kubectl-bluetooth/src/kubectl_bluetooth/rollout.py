@@ -10,7 +10,7 @@ from . import read_cluster
 from .kubectl import Kubectl, Object
 from .shared.diagnosis.checks import Diagnosis, Step, about, diagnose
 from .shared.diagnosis.cluster import Cluster, Workload, annotations_of, claims_of
-from .shared.diagnosis.programs import Program, containers_with, program_of
+from .shared.diagnosis.programs import containers_with, program_of
 from .shared.finding import Finding
 from .shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM
 from .terminal import Terminal
@@ -62,15 +62,6 @@ def follow(
             printed.add(finding.text)
             last_printed = finding.text
         time.sleep(MUST_RUN_FOR if diagnosis.can_play else INTERVAL)
-
-
-def restart(kubectl: Kubectl, program: Program) -> Callable[[Object], bool]:
-    """Restart a workload, and return the function that tells its new pods from its old pods."""
-    workload = program.workload
-    old = {pod["metadata"]["uid"] for pod in program.pods}
-    place = kubectl.without_namespace().with_namespace(workload.namespace)
-    place.run("rollout", "restart", f"{workload.kind}/{workload.name}")
-    return lambda pod: pod["metadata"]["uid"] not in old
 
 
 def progress(now: Cluster, workload: Workload, is_new: Callable[[Object], bool]) -> Diagnosis:

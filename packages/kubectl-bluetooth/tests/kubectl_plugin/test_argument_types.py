@@ -54,7 +54,7 @@ def test_a_workload_is_named_as_in_kubectl(words, exists, call, devices):
     kubectl = RecordedKubectl({"get": {"items": [{}] * exists}})
     first, *others = words.split()
     assert workload_and_devices(kubectl, first, others)[1] == devices
-    assert kubectl.calls[-1] == f"{call} --output=json"
+    assert kubectl.calls[-1] == f"{call} --show-managed-fields --output=json"
 
 
 @pytest.mark.parametrize(

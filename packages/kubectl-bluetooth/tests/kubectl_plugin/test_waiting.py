@@ -35,6 +35,7 @@ CREATED = "1970-01-01T00:00:00Z"
 MOUNT = ("Warning", "FailedMount", 'configmap "games" not found')
 PULLING = ("Normal", "Pulling", "Pulling image")
 INIT = {"initContainerStatuses": [{"name": "nas", "state": {"running": {}}}]}
+FAILED = {"initContainerStatuses": [{"name": "nas", "state": {"terminated": {"exitCode": 1}}}]}
 LATE = {"type": "PodScheduled", "status": "True", "lastTransitionTime": "1970-01-01T00:01:30Z"}
 
 
@@ -55,6 +56,7 @@ WAITS = {
     "it has only just been scheduled": (pending(MOUNT, conditions=[LATE]), None),
     "a large image": (pending(MOUNT, PULLING), ("warning", "pulling")),
     "an init container": (pending(**INIT), ("warning", "init container nas")),
+    "an init container has failed": (pending(**FAILED), None),
     "no event": (pending(), ("problem", "No event says why")),
     "it runs": (pending(MOUNT, phase="Running"), None),
 }
@@ -77,6 +79,11 @@ def test_a_refusal_of_the_operator_loses_the_kubelet_s_words_and_names_the_pad()
     assert found.text == "Its pod cannot start. Ben (A0:00:00:00:00:00) is blocked."
 
 
+def test_a_refusal_is_over_when_the_kubelet_has_gone_on():
+    cluster, pod = pending(("Warning", "FailedPrepareDynamicResources", "It is off."), PULLING)
+    assert waiting.refused(cluster, pod, PodClaim({}, {})) is None
+
+
 def test_a_claim_that_is_only_about_to_be_created_is_not_blamed_on_a_quota():
     found = waiting.without_claim(*pending(now=1))
     assert (found.status, "quota" in found.text) == ("warning", False)
@@ -93,35 +100,6 @@ def test_no_claim_of_use_gets_an_unavailable_controller(wish, reason, verb):
     assert find_unmatched_request(cluster_with(PAD), devices) is None
     found = find_unmatched_request(cluster_with(PAD | {"unavailable": reason}), devices)
     assert found.command.startswith(f"kubectl bluetooth {verb}")
-
-
-def node(**spec):
-    return {"den": {"metadata": {"labels": {"room": "den"}}, "spec": spec}}
-
-
-# The pod's spec, the replicas, the players and the Nodes -> words of the refusal. Two pads are free.
-PLACES = {
-    "nothing is in the way": ({"nodeSelector": {"room": "den"}}, 2, 1, node(), None),
-    "nodeName": ({"nodeName": "den"}, 1, 1, node(), "bypasses the scheduler"),
-    "another room": ({"nodeSelector": {"room": "attic"}}, 1, 1, node(), "asks for room=attic"),
-    "nodes cannot be read": ({"nodeSelector": {"room": "attic"}}, 1, 1, {}, None),
-    "a cordon": ({}, 1, 1, node(unschedulable=True), "is cordoned"),
-    "three replicas": ({}, 3, 1, node(), "only enough for 2"),
-    "the first replica takes both pads": ({}, 2, 4, node(), "only enough for 1"),
-}
-
-
-@pytest.mark.parametrize(
-    ("spec", "replicas", "players", "nodes", "words"), PLACES.values(), ids=PLACES
-)
-def test_use_knows_when_the_next_pod_would_not_start(spec, replicas, players, nodes, words):
-    item = workload_with()
-    item["spec"]["replicas"] = replicas
-    item["spec"]["template"]["spec"] |= spec
-    cluster = replace(cluster_with(PAD, PAD), nodes=nodes)
-    devices = devices_of(template(GAME, Requirements(players=players)))
-    found = preflight.misplacement(cluster, Program(GAME, item), devices)
-    assert found is None if words is None else words in found.text
 
 
 LIMITED = template(GAME, Requirements(end_after=600))

@@ -10,14 +10,16 @@ import time
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from .. import read_cluster, rollout
+from .. import read_cluster, rollout, turns
 from ..kubectl import Kubectl, KubectlError, Object
+from ..problem import Problem
 from ..shared.diagnosis.cluster import Cluster, Workload, key_of
-from ..shared.diagnosis.predictions import can_restart, controller_of
-from ..shared.diagnosis.programs import Program, allocated_to, our_claims, program_of, programs
-from ..shared.diagnosis.selection import Selection
-from ..shared.diagnosis.shortage import find_unmatched_request
+from ..shared.diagnosis.forecast import Forecast, forecast
+from ..shared.diagnosis.missing_names import advice_without_missing
+from ..shared.diagnosis.programs import Program, allocated_to, our_claims, programs
+from ..shared.diagnosis.turn import advice, to_restart, to_stop_rivals
 from ..shared.objects import Peripheral
+from ..shared.text import readable
 from ..terminal import Terminal
 
 _TIMEOUT = 120  # seconds
@@ -27,71 +29,109 @@ _PUBLISHED_WITHIN = 5.0  # seconds
 _INTERVAL = 0.5  # seconds
 
 
-def restartable_users(cluster: Cluster, device: Peripheral) -> list[Program]:
-    """Return the workloads that use a device, and that `kubectl rollout restart` can restart."""
-    return [
-        program
-        for program in programs(cluster)
-        if any(controller.name == device.name for controller in allocated_to(cluster, program))
-        if can_restart(program)
-    ]
-
-
 class Restarts:
-    """Restarts the workloads in `programs` during the unpairing of a device, and checks them."""
+    """Plans, makes and checks the restarts that the unpairing of one device needs.
+
+    `now` is the cluster before the unpairing.
+    """
 
     def __init__(
-        self, kubectl: Kubectl, terminal: Terminal, device: Peripheral, programs: Sequence[Program]
+        self, kubectl: Kubectl, terminal: Terminal, now: Cluster, device: Peripheral
     ) -> None:
-        self.programs = programs
         self._kubectl = kubectl
         self._terminal = terminal
+        self._now = now
+        self._after = now.without_device(device.name)
         self._device = device
+        # The workloads that the user has agreed to restart.
+        self.agreed: Sequence[Forecast] = ()
         self._has_begun = False
         self._is_new: dict[Workload, Callable[[Object], bool]] = {}
 
+    def print_commands(self) -> None:
+        """Print the command with which the user can restart each workload that has the device."""
+        for found in self._users():
+            self._terminal.say(f"To let {found.program.workload} go on without it, restart it:")
+            self._terminal.say(f"    {advice(self._after, found)}")
+
+    def ask(self) -> bool:
+        """Ask whether to unpair the device and restart its workloads, and return the answer."""
+        possible = []
+        for found in self._users():
+            if reason := turns.why_not(self._kubectl, self._now, to_restart(self._after, found)):
+                self._terminal.say(f"{found.program.workload} will not be restarted: {reason}")
+            else:
+                possible.append(found)
+        names = " and ".join(str(found.program.workload) for found in possible)
+        others = turns.also_stopped(*(to_restart(self._after, found) for found in possible))
+        question = f"Unpair it, and restart {names}?{others}" if possible else "Unpair it?"
+        is_agreed = self._terminal.confirm(question, "To unpair it anyway, add --force.")
+        self.agreed = possible if is_agreed else ()
+        return is_agreed
+
+    def stop_rivals(self) -> None:
+        """Stop the waiting workloads. With taints, the unpairing itself frees the controllers."""
+        for found in self.agreed:
+            moves = to_stop_rivals(self._after, found).moves
+            turns.run(self._kubectl, self._terminal, self._now, moves)
+
     def begin(self) -> None:
         """Restart the workloads once no new pod can get the device. Further calls do nothing."""
-        if self._has_begun or not self.programs:
+        if self._has_begun or not self.agreed:
             return
         self._has_begun = True
         self._wait_until_withdrawn()
-        for program in self.programs:
+        for found in self.agreed:
+            workload = found.program.workload
+            without_rivals = replace(found, alone=replace(found.alone, rivals=()))
+            moves = to_restart(self._after, without_rivals).moves
             try:
-                self._is_new[program.workload] = rollout.restart(self._kubectl, program)
-            except KubectlError as error:
-                self._terminal.say(f"{program.workload} was not restarted: {error}")
+                self._is_new[workload] = turns.run(self._kubectl, self._terminal, self._now, moves)
+            except (KubectlError, Problem) as error:
+                self._terminal.say(f"{workload} was not restarted: {error}")
 
     def follow(self) -> bool:
         """Wait until the restarted workloads run, and return whether all went as it should.
 
         A workload for which no controller is left keeps waiting, which is not a failure.
         """
-        results = [self._follow(workload, is_new) for workload, is_new in self._is_new.items()]
-        return all(results) and len(results) == len(self.programs)
+        results = []
+        for program in programs(self._after):
+            workload = program.workload
+            if self._loses_its_last_chance(program):
+                self._terminal.say(f"{workload} waits until a controller that suits it is paired.")
+                for line in advice_without_missing(self._after, program):
+                    self._terminal.say(line)
+            elif is_new := self._is_new.get(workload):
+                results.append(self._follow(program, is_new))
+        return all(results) and len(self._is_new) == len(self.agreed)
 
-    def _follow(self, workload: Workload, is_new: Callable[[Object], bool]) -> bool:
-        cluster = read_cluster.read(self._kubectl, workload.namespace)
-        cluster = cluster.with_attribute("unavailable", "gone", self._device.name)
-        program = program_of(cluster, workload)
-        claims = our_claims(cluster, program.next_pod or {"spec": {}})
-        if not any(
-            find_unmatched_request(cluster.all_connected, claim.devices) for claim in claims
-        ):
-            return rollout.follow(self._kubectl, self._terminal, workload, is_new, _TIMEOUT)
-        self._terminal.say(f"{workload} waits until a controller that suits it is paired.")
-        if program.templates:
-            self._suggest_the_others(program)
+    def _follow(self, program: Program, is_new: Callable[[Object], bool]) -> bool:
+        if not forecast(self._after, program).needs_holders:
+            return rollout.follow(self._kubectl, self._terminal, program.workload, is_new, _TIMEOUT)
+        text = f"{program.workload} waits, because other workloads have the remaining controllers."
+        self._terminal.say(f"{readable(text)} To let it play, run:")
+        self._terminal.say(f"    {program.workload.switch}")
         return True
 
-    def _suggest_the_others(self, program: Program) -> None:
-        """Print the command that drops the device from the controllers that the user has named."""
-        before = Selection.of(program.templates[0])
-        own = (self._device.address, self._device.alias)
-        after = replace(before, named=tuple(text for text in before.named if text not in own))
-        if after != before and str(after):
-            self._terminal.say("To start it with its other controllers, run:")
-            self._terminal.say(f"    {after.command(program.workload)}")
+    def _users(self) -> list[Forecast]:
+        """Forecast the next start of each Deployment or StatefulSet that has the device."""
+        found = []
+        for program in programs(self._now):
+            has = allocated_to(self._now, program)
+            has_device = any(controller.name == self._device.name for controller in has)
+            if has_device and program.replicas and self._now.can_stop(program.workload):
+                found.append(replace(forecast(self._after, program), has=has))
+        return found
+
+    def _loses_its_last_chance(self, program: Program) -> bool:
+        """Return whether a workload can start only with the device, even if it is stopped now."""
+        if not any(our_claims(self._now, program.model_pod)):
+            return False
+        before = forecast(self._now.switched_on, program)
+        after = forecast(self._after.switched_on, program)
+        could_start = before.best.replicas or before.has
+        return bool(could_start) and after.obstacle is not None
 
     def _wait_until_withdrawn(self) -> None:
         """Wait for a few seconds until the ResourceSlice keeps the device from new claims."""
@@ -99,7 +139,7 @@ class Restarts:
         while time.monotonic() < end:
             slices = self._kubectl.items(*read_cluster.OUR_SLICES)
             cluster = Cluster(slices={key_of(item): item for item in slices})
-            controller = controller_of(cluster, self._device.name)
+            controller = cluster.controller(self._device.name)
             if controller is None or "unavailable" in controller.attributes:
                 return
             time.sleep(_INTERVAL)

@@ -7,13 +7,12 @@ from collections.abc import Iterator
 from ..kubectl import Kubectl
 from ..problem import OK, UNFINISHED, Problem
 from ..read_cluster import read_if_used
-from ..shared.diagnosis.programs import Program
 from ..shared.objects import PERIPHERALS, Peripheral
 from ..terminal import Terminal
 from ..terminal.operator_timeout import OperatorTimeout
 from .listing import with_pods
 from .lookup import find, is_part_of_name
-from .restarts import Restarts, restartable_users
+from .restarts import Restarts
 
 TICK = 1.0  # seconds
 _ON_CABLE = "Pods get no more input over its cable. To switch it off, unplug it."
@@ -36,36 +35,18 @@ def unpair(kubectl: Kubectl, terminal: Terminal, device: str, force: bool) -> in
     ):
         terminal.say("Nothing was changed.")
         return UNFINISHED
-    to_restart = _confirm_for_users(kubectl, terminal, peripheral, force)
-    restarts = Restarts(kubectl, terminal, peripheral, to_restart)
+    restarts = Restarts(kubectl, terminal, read_if_used(kubectl), peripheral)
+    if peripheral.claims:
+        used_by = ", ".join(with_pods(kubectl, [peripheral])[0].users)
+        terminal.say(f"{peripheral.label} is in use by {used_by}. Its pods have to end.")
+        if force:
+            restarts.print_commands()
+        elif not restarts.ask():
+            raise Problem("Nothing was changed.", UNFINISHED)
+    restarts.stop_rivals()
     _delete(kubectl, terminal, peripheral, restarts)
     terminal.say(f"{peripheral} is unpaired.")
     return OK if restarts.follow() else UNFINISHED
-
-
-def _confirm_for_users(
-    kubectl: Kubectl, terminal: Terminal, peripheral: Peripheral, force: bool
-) -> list[Program]:
-    """Ask before a device is taken from its pods, and return the workloads to restart.
-
-    With `force`, the user is not asked and nothing is restarted. Raises Problem if the user
-    declines.
-    """
-    if not peripheral.claims:
-        return []
-    used_by = ", ".join(with_pods(kubectl, [peripheral])[0].users)
-    terminal.say(f"{peripheral.label} is in use by {used_by}. Its pods have to end.")
-    users = restartable_users(read_if_used(kubectl), peripheral)
-    if force:
-        for program in users:
-            terminal.say(f"To let {program.workload} go on without it, restart it:")
-            terminal.say(f"    {program.workload.restart}")
-        return []
-    names = " and ".join(str(program.workload) for program in users)
-    question = f"Unpair it, and restart {names}?" if users else "Unpair it?"
-    if not terminal.confirm(question, "To unpair it anyway, add --force."):
-        raise Problem("Nothing was changed.", UNFINISHED)
-    return users
 
 
 def _delete(kubectl: Kubectl, terminal: Terminal, known: Peripheral, restarts: Restarts) -> None:
@@ -96,7 +77,7 @@ def _delete(kubectl: Kubectl, terminal: Terminal, known: Peripheral, restarts: R
         for step in steps(known, current):
             # A person needs only what the unpairing waits for, unless the restart ends that wait.
             is_needed = step == _ON_CABLE or (
-                step == current.ready.message and current.claims and not restarts.programs
+                step == current.ready.message and current.claims and not restarts.agreed
             )
             if is_needed or not terminal.interactive:
                 terminal.say(step)

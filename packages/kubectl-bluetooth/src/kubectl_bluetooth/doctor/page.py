@@ -11,8 +11,7 @@ from ..shared.diagnosis.cluster import Workload
 from ..shared.finding import Finding
 from ..shared.login_secret import NAMESPACE
 from ..shared.objects import ADAPTERS, GROUP
-from ..shared.workloads import RESTART_POLICY
-from ..workloads import restart_permission
+from ..workloads import page_rights
 from ..workloads.workload_patch import BEFORE
 
 _IN = f"--namespace={NAMESPACE}"
@@ -21,7 +20,7 @@ _POLICIES = tuple(f"{name}.{GROUP}" for name in ("web", "web-fields", "logins"))
 
 
 def findings(kubectl: Kubectl) -> list[Finding]:
-    """Check the web page's pod, radios, address, admission policies and rights to restart.
+    """Check the web page's pod, radios, address, admission policies and rights over workloads.
 
     The result is empty if the page is not installed. `kubectl` must not carry a namespace option.
     """
@@ -112,32 +111,34 @@ def _guards(kubectl: Kubectl, settings: Object) -> Iterator[Finding]:
 
 
 def _grants(kubectl: Kubectl, settings: Object) -> Iterator[Finding]:
-    """Yield findings about the RoleBindings that let the web page restart workloads.
+    """Yield findings about the RoleBindings that let the web page restart, stop or start workloads.
 
-    It is a problem if they exist without the admission policy that limits them. If restarts are
-    allowed, each workload that `use` has changed and that lacks a RoleBinding gets a warning.
+    It is a problem if they exist without the admission policy that limits them. For each right that
+    is allowed, each workload that `use` has changed and that lacks a RoleBinding gets a warning.
     """
-    bindings = (
-        binding["metadata"] for binding in kubectl.items("rolebindings", "--all-namespaces")
-    )
-    granted = {
-        (metadata["namespace"], metadata["name"])
-        for metadata in bindings
-        if metadata["name"].startswith(restart_permission.PREFIX)
-    }
-    if granted and not restart_permission.guards(kubectl):
-        namespace = ", ".join(sorted({place for place, _ in granted}))
-        text = (
-            f"Without the policy {RESTART_POLICY}, the web page can run any image in {namespace}."
-        )
-        yield Finding(
-            "problem", text, f"kubectl describe validatingadmissionpolicybinding {RESTART_POLICY}"
-        )
-    if "restart" not in _words(settings.get("ALLOW", "")):
+    bindings = [item["metadata"] for item in kubectl.items("rolebindings", "--all-namespaces")]
+    granted = {(metadata["namespace"], metadata["name"]) for metadata in bindings}
+    for right in page_rights.RIGHTS:
+        places = sorted({place for place, name in granted if name.startswith(right.prefix)})
+        if places and not page_rights.guards(kubectl, right):
+            text = (
+                f"Without the policy {right.policy}, the web page can {right.danger} in"
+                f" {', '.join(places)}."
+            )
+            command = f"kubectl describe validatingadmissionpolicybinding {right.policy}"
+            yield Finding("problem", text, command)
+    allowed = [
+        right for right in page_rights.RIGHTS if right.word in _words(settings.get("ALLOW", ""))
+    ]
+    if not allowed:
         return
     for item in kubectl.items("deployments.apps,statefulsets.apps", "--all-namespaces"):
         workload = Workload.of(item)
-        is_marked = BEFORE in item["metadata"].get("annotations", {})
-        if is_marked and (workload.namespace, restart_permission.name_for(workload)) not in granted:
-            text = f"The web page cannot restart {workload}. This command allows it:"
+        missing = [
+            right.verb
+            for right in allowed
+            if (workload.namespace, right.name_for(workload)) not in granted
+        ]
+        if missing and BEFORE in item["metadata"].get("annotations", {}):
+            text = f"The web page cannot {', '.join(missing)} {workload}. This command allows it:"
             yield Finding("warning", text, f"{workload.use} --page-only")

@@ -15,6 +15,7 @@ from ..shared.diagnosis.checks import (
     use_again,
 )
 from ..shared.diagnosis.cluster import Cluster, devices_of, results
+from ..shared.diagnosis.forecast import forecast
 from ..shared.diagnosis.programs import (
     Program,
     allocated_to,
@@ -26,6 +27,7 @@ from ..shared.diagnosis.programs import (
 )
 from ..shared.diagnosis.selection import Selection
 from ..shared.diagnosis.shortage import RECREATE, is_rolling
+from ..shared.diagnosis.turn import notes_on_tools, to_stop_rivals
 from ..shared.finding import Finding
 from ..shared.objects import GROUP
 from .devices import without_claim
@@ -92,6 +94,21 @@ def _warnings(cluster: Cluster, program: Program) -> Iterator[Finding]:
                     cluster, program, pod["spec"], container, claim.devices
                 )
     yield from _without_joydev(cluster, program)
+    yield from _about_rivals(cluster, program)
+
+
+def _about_rivals(cluster: Cluster, program: Program) -> Iterator[Finding]:
+    """Yield a warning if a waiting workload would take the controllers at the next restart."""
+    if not program.replicas or not allocated_to(cluster, program):
+        return
+    if rivals := to_stop_rivals(cluster, forecast(cluster, program)).stopped_others:
+        names = " and ".join(map(str, rivals))
+        sentences = (
+            f"At its next restart, it can lose its controllers to {names}.",
+            *notes_on_tools(cluster, rivals),
+            "This stops the waiting workload:",
+        )
+        yield Finding("warning", " ".join(sentences), program.workload.switch)
 
 
 def _without_joydev(cluster: Cluster, program: Program) -> Iterator[Finding]:

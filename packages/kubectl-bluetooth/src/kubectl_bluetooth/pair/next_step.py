@@ -6,14 +6,16 @@ import shlex
 import time
 from dataclasses import replace
 
-from .. import read_cluster, rollout
+from .. import read_cluster, rollout, turns
 from ..devices.lookup import find
 from ..kubectl import Kubectl, KubectlError
-from ..problem import OK, UNFINISHED
+from ..problem import OK, UNFINISHED, Problem
 from ..shared.diagnosis.cluster import Cluster, Controller
-from ..shared.diagnosis.predictions import can_restart, controller_of, wants, with_room_for
-from ..shared.diagnosis.programs import Program, allocated_to, program_of, programs
+from ..shared.diagnosis.forecast import Forecast, forecast
+from ..shared.diagnosis.programs import allocated_to, program_of, programs
 from ..shared.diagnosis.selection import Selection
+from ..shared.diagnosis.shortage import wants
+from ..shared.diagnosis.turn import Turn, advice, notes, to_restart
 from ..shared.objects import Peripheral
 from ..terminal import Terminal
 from ..workloads import selection_change
@@ -46,23 +48,46 @@ def suggest_next_step(
     already uses the device.
     """
     cluster = read_cluster.read_if_used(kubectl)
-    controller = controller_of(cluster, paired.name)
+    controller = cluster.controller(paired.name)
     if controller is not None and controller.claim:
         users = [
             program for program in programs(cluster) if controller in allocated_to(cluster, program)
         ]
         terminal.say(f"It belongs to {users[0].workload if users else controller.claim}.")
         return OK
-    with_room = list(with_room_for(cluster, controller)) if controller else []
-    for program in filter(can_restart, with_room):
-        question = f"{program.workload} has room for it. Restart it now? What is not saved is lost."
-        if may_ask and terminal.confirm(question, ""):
-            return _restart(kubectl, terminal, program, paired)
-        terminal.say(f"{program.workload} takes it at its next start. This restarts it:")
-        terminal.say(f"    kubectl rollout restart {program.workload.arguments}")
-    if not any(map(can_restart, with_room)):
+    with_room = _with_room_for(cluster, paired)
+    for found in with_room:
+        workload = found.program.workload
+        turn = to_restart(cluster, found)
+        if may_ask and _agrees(kubectl, terminal, cluster, turn):
+            return _restart(kubectl, terminal, cluster, turn, paired)
+        terminal.say(f"{workload} takes it at its next start. This restarts it:")
+        terminal.say(f"    {advice(cluster, found)}")
+    if not with_room:
         _suggest_use(kubectl, terminal, cluster, paired, controller)
     return OK
+
+
+def _with_room_for(cluster: Cluster, paired: Peripheral) -> list[Forecast]:
+    """Forecast the running workloads that a restart would give a new device, once it is on."""
+    cluster = cluster.with_connected(paired.name)
+    running = (
+        forecast(cluster, program)
+        for program in programs(cluster)
+        if program.replicas and allocated_to(cluster, program)
+    )
+    return [found for found in running if found.is_helped_by_restart(paired.name)]
+
+
+def _agrees(kubectl: Kubectl, terminal: Terminal, now: Cluster, turn: Turn) -> bool:
+    """Ask whether to restart a workload, unless the restart would fail or lose its controllers."""
+    if reason := turns.why_not(kubectl, now, turn):
+        terminal.say(f"{turn.workload} has room for it, but is not restarted: {reason}")
+        return False
+    for note in notes(now, turn):
+        terminal.say(note)
+    question = f"{turn.workload} has room for it. Restart it now? What is not saved is lost."
+    return terminal.confirm(question + turns.also_stopped(turn), "")
 
 
 def commands_for(paired: Peripheral, namespace: str) -> tuple[list[str], list[str]]:
@@ -104,12 +129,14 @@ def _suggest_use(
         terminal.say(line)
 
 
-def _restart(kubectl: Kubectl, terminal: Terminal, program: Program, paired: Peripheral) -> int:
+def _restart(
+    kubectl: Kubectl, terminal: Terminal, now: Cluster, turn: Turn, paired: Peripheral
+) -> int:
     """Restart a workload, and check that it has taken the new device. Return the exit status."""
-    workload = program.workload
+    workload = turn.workload
     try:
-        is_new = rollout.restart(kubectl, program)
-    except KubectlError as error:
+        is_new = turns.run(kubectl, terminal, now, turn.moves)
+    except (KubectlError, Problem) as error:
         terminal.say(f"The device is paired, but {workload} was not restarted: {error}")
         return UNFINISHED
     if not rollout.follow(kubectl, terminal, workload, is_new, _RESTART_TIMEOUT):

@@ -25,10 +25,18 @@ def may_match(expression: str, attributes: Mapping[str, Any]) -> bool:
 
     The result is also true if this module cannot evaluate the selector.
     """
+    return _result(expression, attributes) is not False
+
+
+def is_understood(expression: str, attributes: Mapping[str, Any]) -> bool:
+    """Return whether this module can evaluate a CEL selector, given all attributes of a device."""
+    known = {name: value for name, value in attributes.items() if value is not None}
+    return isinstance(_result(expression, known), bool)
+
+
+def _result(expression: str, attributes: Mapping[str, Any]) -> Any:
     device = {"driver": GROUP, "attributes": {GROUP: attributes}, "allowMultipleAllocations": False}
-    return (
-        _value(_parsed(expression), {"device": device, "true": True, "false": False}) is not False
-    )
+    return _value(_parsed(expression), {"device": device, "true": True, "false": False})
 
 
 @cache

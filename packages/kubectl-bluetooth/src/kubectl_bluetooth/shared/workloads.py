@@ -1,7 +1,7 @@
 """Derives a workload's name from a pod's name, and finds a workload's ResourceClaimTemplate.
 
 This module also defines the label, the annotation and the claim name that `kubectl bluetooth use`
-sets, and the service account and the admission policy for restarts by the web page.
+sets, and the service account and the admission policies with which the web page changes workloads.
 """
 
 from __future__ import annotations
@@ -16,10 +16,12 @@ LABEL = "bluetooth.liken.sh/workload"
 CLAIM_ANNOTATION = "bluetooth.liken.sh/claim"
 # The name of the entry that `use` or that policy adds to a pod's resourceClaims.
 OWN_CLAIM = "bluetooth"
-# The web page impersonates this service account to restart a workload.
+# The web page impersonates this service account to restart, stop or start a workload.
 RESTARTER = "system:serviceaccount:bluetooth-web:bluetooth-web-restarts"
 # The admission policy that allows this account no other change than a restart.
 RESTART_POLICY = "web-restarts.bluetooth.liken.sh"
+# The admission policy that lets this account scale a workload only between 0 and 1.
+PLAY_POLICY = "web-plays.bluetooth.liken.sh"
 # The generated end of a pod's name, which contains no vowels (k8s.io/apimachinery, pkg/util/rand).
 # A Deployment adds the hash of its pod template, and every kind of workload except a StatefulSet
 # adds five random characters.

@@ -65,7 +65,7 @@ class Terminal:
 
         The function returns at once. The text shows the user that the command is running.
         """
-        if sys.stderr.isatty():
+        if sys.stderr.isatty() and not self._waiting:
             print(WAITING, end="", file=sys.stderr, flush=True)
             self._waiting = True
 

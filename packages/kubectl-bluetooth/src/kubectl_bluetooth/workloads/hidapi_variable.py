@@ -20,6 +20,8 @@ from ..shared.diagnosis.privilege import (
     variable_of,
 )
 
+SHORT_NOTE = f"{HIDAPI}=0 keeps a privileged game with SDL from losing a gamepad that sleeps."
+
 
 def is_set_by_user(kubectl: Kubectl, item: Object, container: Object) -> bool:
     """Return whether the user has given a container of the workload `item` a value of their own.

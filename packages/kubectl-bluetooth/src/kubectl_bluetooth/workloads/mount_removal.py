@@ -16,9 +16,9 @@ from ..kubectl import Object
 from ..problem import UNFINISHED, Problem
 from ..shared.diagnosis import mount_collisions
 from ..shared.diagnosis.cluster import Controller, Workload, annotations_of
+from ..shared.diagnosis.managers import source_of
 from ..shared.diagnosis.mount_collisions import Collision
 from ..shared.diagnosis.privilege import is_privileged
-from ..shared.diagnosis.programs import source_of
 from ..shared.objects import GROUP
 from ..shared.text import readable
 

@@ -3,113 +3,118 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Sequence
 from dataclasses import replace
 
+from .. import turns
 from ..devices import claim_command
 from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import UNFINISHED, Problem
-from ..shared.diagnosis import placement
-from ..shared.diagnosis.cluster import Cluster, Workload, claims_of, devices_of
+from ..shared.diagnosis.cluster import Cluster, devices_of
+from ..shared.diagnosis.forecast import Forecast, forecast
 from ..shared.diagnosis.programs import Program
-from ..shared.diagnosis.shortage import shortage, too_many_replicas
+from ..shared.diagnosis.turn import Move, Stop, notes_on_tools, to_play, to_stop_rivals
+from ..shared.diagnosis.waiting import in_use
 from ..shared.finding import Finding
 from ..shared.text import readable
-from ..shared.workloads import OWN_CLAIM
 from ..terminal import Terminal
-from . import handover, scaling
 
 _REFUSAL = "Nothing was changed. To let its pod wait, add --force."
+_TAKE_TURNS = "The workloads can take turns, with the command switch."
 _NO_TAINTS = (
     "--end-after needs device taints, which this cluster ignores. Kubernetes has them since 1.36,"
     " and 1.35 can switch them on: docs/start/older-kubernetes.md. Nothing was changed."
 )
 
 
+def forecast_with(now: Cluster, program: Program, template: Object) -> Forecast:
+    """Forecast the next start of a workload with a claim from `template`."""
+    classes = {claim_command.DEVICE_CLASS: claim_command.device_class(), **now.classes}
+    return forecast(replace(now, classes=classes), program, devices_of(template))
+
+
 def check(
     kubectl: Kubectl,
     terminal: Terminal,
     now: Cluster,
-    program: Program,
-    template: Object,
+    found: Forecast,
     *,
+    restarts: bool,
     may_ask: bool,
-) -> bool:
-    """Check that a workload's next pod can start with a claim from `template`, or raise Problem.
+) -> Sequence[Move]:
+    """Return the steps that have to precede the change of a workload, or raise Problem.
 
     If other workloads have the controllers, the user is offered a workload without replicas, which
-    `kubectl bluetooth switch` starts. The result says whether that is to be done.
+    `kubectl bluetooth switch` starts. If other workloads wait for them, and the change `restarts`
+    the workload, the user is asked to stop these.
     """
-    workload = program.workload
-    pods = [pod for pod in now.pods.values() if Workload.of(pod) == workload]
-    ending = {key for pod in pods for entry, key in claims_of(pod) if entry["name"] == OWN_CLAIM}
-    classes = {claim_command.DEVICE_CLASS: claim_command.device_class(), **now.classes}
-    now = replace(now, classes=classes)
-    devices = devices_of(template)
-    found = shortage(now, workload, devices, ending)
-    if found is not None and found.status == "problem":
-        _offer_turns(kubectl, terminal, now, program, devices, found, may_ask=may_ask)
+    program = found.program
+    may_ask = may_ask and terminal.interactive
+    if found.obstacle is not None:
+        is_running = any(pod.get("status", {}).get("phase") == "Running" for pod in program.pods)
+        text = f"Its next pod would not start. {found.obstacle.text}"
+        raise _refusal(replace(found.obstacle, text=text) if is_running else found.obstacle)
+    is_in_need = not found.doubt and (found.needs_holders or found.lacks_controller_that_is_on)
+    if found.doubt:
+        terminal.say(found.doubt)
+    if is_in_need and _takes_turns(kubectl, terminal, now, found, may_ask=may_ask):
+        for note in notes_on_tools(now, [program.workload]):
+            terminal.say(note)
+        stop = Stop(program.workload, program.replicas, "so that it can take turns")
+        return [stop] if program.replicas else []
+    if restarts and program.replicas:
+        return _stopping_rivals(kubectl, terminal, now, found, may_ask=may_ask)
+    return []
+
+
+def _takes_turns(
+    kubectl: Kubectl, terminal: Terminal, now: Cluster, found: Forecast, *, may_ask: bool
+) -> bool:
+    """Return whether a workload is to take turns with the workloads that have its controllers.
+
+    Raises Problem if it is not, and could not start without these controllers.
+    """
+    workload = found.program.workload
+    if objection := turns.objection(kubectl, now, to_play(now, found)):
+        if found.needs_holders:
+            raise _refusal(Finding("problem", f"{in_use(found)} {objection}"))
+        return False
+    terminal.say(readable(in_use(found)))
+    if not found.program.replicas:
         return True
-    is_running = any(pod.get("status", {}).get("phase") == "Running" for pod in program.pods)
-    if is_running and (found := misplacement(now, program, devices)):
-        raise _refusal(replace(found, text=f"Its next pod would not start. {found.text}"))
-    return False
-
-
-def misplacement(now: Cluster, program: Program, devices: Object) -> Finding | None:
-    """Return a problem if a workload's pods could not all get to the free controllers, or None.
-
-    `devices` is the `devices` field of the claim that each pod would get.
-    """
-    assert program.item is not None
-    spec = program.item["spec"]["template"]["spec"]
-    if found := placement.bypass(now, program, spec):
-        return found
-    capacity = handover.capacity(now, program, devices)
-    if found := placement.obstacle_on_all(now, spec, capacity.keys()):
-        return found
-    possible = sum(
-        pods for node, pods in capacity.items() if placement.obstacle(now, spec, node) is None
-    )
-    replicas = program.item["spec"]["replicas"]
-    return (
-        too_many_replicas(program.workload, replicas, possible) if 0 < possible < replicas else None
-    )
-
-
-def _offer_turns(
-    kubectl: Kubectl,
-    terminal: Terminal,
-    now: Cluster,
-    program: Program,
-    devices: Object,
-    cause: Finding,
-    *,
-    may_ask: bool,
-) -> None:
-    """Return if a workload is to take turns with those that have its controllers, or raise Problem.
-
-    `cause` says why the workload cannot get its controllers now.
-    """
-    assert program.item is not None
-    planned = handover.plan(now, program, [devices])
-    if planned is None or not planned.holders:
-        raise _refusal(cause)
-    items = [program.item, *(now.workloads[holder] for holder in planned.holders)]
-    if any(scaling.who_would_undo(kubectl, item) for item in items):
-        raise _refusal(cause)
-    for holder, held in planned.holders.items():
-        verb = "is" if len(held) == 1 else "are"
-        terminal.say(readable(f"{' and '.join(map(str, held))} {verb} in use by {holder}."))
-    if program.item["spec"]["replicas"] == 0:
-        return
-    turns = "The workloads can take turns, with the command switch."
-    if not (may_ask and terminal.interactive):
-        text = f"{turns} For that, stop this one, and then repeat your command:"
-        scale = f"kubectl scale {program.workload.arguments} --replicas=0"
-        raise _refusal(Finding("problem", text, scale))
-    terminal.say(turns)
-    if not terminal.confirm(f"Stop {program.workload}, and set it up with zero replicas?", ""):
+    if not found.needs_holders:
+        off = " and ".join(map(str, found.alone.controllers))
+        terminal.say(readable(f"It gets only what is off: {off}. {_TAKE_TURNS}"))
+        question = f"Stop {workload} instead, and set it up with zero replicas?"
+        return may_ask and terminal.confirm(question, "")
+    if not may_ask:
+        text = f"{_TAKE_TURNS} For that, stop this one, and then repeat your command:"
+        raise _refusal(Finding("problem", text, f"kubectl scale {workload.arguments} --replicas=0"))
+    terminal.say(_TAKE_TURNS)
+    if not terminal.confirm(f"Stop {workload}, and set it up with zero replicas?", ""):
         raise Problem(_REFUSAL, UNFINISHED)
+    return True
+
+
+def _stopping_rivals(
+    kubectl: Kubectl, terminal: Terminal, now: Cluster, found: Forecast, *, may_ask: bool
+) -> Sequence[Move]:
+    """Return the steps that stop the waiting workloads if the user agrees, or raise Problem."""
+    turn = to_stop_rivals(now, found)
+    if reason := turns.why_not(kubectl, now, turn):
+        raise _refusal(Finding("problem", f"Its restart could cost it its controllers. {reason}"))
+    if not turn.stopped_others:
+        return []
+    names = " and ".join(map(str, turn.stopped_others))
+    text = f"{names} would take its controllers during the restart."
+    if not may_ask:
+        text += " To prevent that, run this first:"
+        raise _refusal(Finding("problem", text, turn.workload.switch))
+    if not terminal.confirm(f"{text} Stop {names}?", ""):
+        raise Problem(_REFUSAL, UNFINISHED)
+    for note in notes_on_tools(now, turn.stopped_others):
+        terminal.say(note)
+    return turn.moves
 
 
 def _refusal(cause: Finding) -> Problem:

@@ -13,14 +13,19 @@ DRY_RUN = "Nothing was changed, because of --dry-run."
 
 
 def show(terminal: Terminal, steps: Sequence[Step], notes: Iterable[str] = ()) -> None:
+    """Print the descriptions of the planned changes with `show_texts`."""
+    show_texts(terminal, [text for text, _ in steps], notes)
+
+
+def show_texts(terminal: Terminal, texts: Sequence[str], notes: Iterable[str] = ()) -> None:
     """Print the planned changes as a numbered list, and then the notes.
 
     If there are no changes, print only that nothing has to be changed.
     """
-    if not steps:
+    if not texts:
         terminal.result("Nothing has to be changed.")
         return
-    for number, (text, _) in enumerate(steps, 1):
+    for number, text in enumerate(texts, 1):
         terminal.result(f"{number:2}. {readable(text)}.")
     for note in notes:
         terminal.result(note if note.startswith(" ") else readable(note))

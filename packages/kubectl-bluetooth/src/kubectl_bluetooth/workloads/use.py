@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from .. import read_cluster, rollout
+from .. import read_cluster, rollout, turns
 from ..devices import claim_command
 from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import OK, UNFINISHED, USAGE, Problem
@@ -17,23 +17,25 @@ from ..shared.diagnosis.cluster import (
     CONTAINER_ANNOTATION,
     Cluster,
     Workload,
+    annotations_of,
     devices_of,
     key_of,
 )
+from ..shared.diagnosis.forecast import Forecast
+from ..shared.diagnosis.managers import is_of_helm, manager_of, source_of
 from ..shared.diagnosis.mount_collisions import Collision
 from ..shared.diagnosis.programs import (
+    REPLICAS,
     REVISION,
     PodClaim,
     Program,
     allocated_to,
-    is_of_gitops,
-    is_of_helm,
     our_claims,
     program_of,
     revision_of,
-    source_of,
 )
 from ..shared.diagnosis.selection import FIXED_ORDER_ANNOTATION, Selection
+from ..shared.diagnosis.turn import Move, Stop
 from ..shared.finding import Finding
 from ..shared.objects import GROUP
 from ..shared.text import readable
@@ -44,10 +46,10 @@ from . import (
     hidapi_variable,
     hidraw_option,
     mount_removal,
+    node_choice,
+    page_rights,
     player_order,
     preflight,
-    restart_permission,
-    scaling,
     selection_change,
     steps,
     workload_patch,
@@ -56,6 +58,13 @@ from .container_choice import container_of
 from .steps import Step
 from .template import Requirements, knows_order_paired, knows_order_switched_on, template
 from .use_arguments import named_controllers, workload_and_devices
+
+_FOR_REPOSITORY = "With -o yaml you get it for your repository instead."
+_ABOUT_MANAGER = {
+    "helm": "helm upgrade keeps this, unless the chart sets the same fields itself.",
+    "gitops": f"Argo CD or Flux can undo this. {_FOR_REPOSITORY}",
+    "other": f"It was applied by {{tool}}, which can undo this. {_FOR_REPOSITORY}",
+}
 
 
 @dataclass(frozen=True)
@@ -135,7 +144,7 @@ def use(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
         return _run_page_only(kubectl, terminal, item, options)
     if options.undo:
         return _undo(kubectl, terminal, item, options.dry_run)
-    cluster = _read(kubectl, workload, may_fail=bool(options.output))
+    cluster = _read(kubectl, workload, may_fail=bool(options.output)).with_workload(item)
     program = replace(program_of(cluster, workload), item=item)
     goal = _goal(kubectl, cluster, program, item, options)
     if options.output:
@@ -242,39 +251,65 @@ def _give(
         mount_removal.removing(item, removed),
         hidapi_variable.patch(item, goal.without_hidapi),
     )
+    found = preflight.forecast_with(now, program, goal.template)
+    node = ""
+    about_nodes: Sequence[str] = ()
+    if "template" in change.get("spec", {}):
+        node, about_nodes = _choose_node(terminal, now, found, options)
+    if node:
+        change = workload_patch.merged(change, node_choice.keeping(now, node))
+        found = preflight.forecast_with(now.on_node(node), program, goal.template)
     phrases = (
         f"remove {' and '.join(paths)} from its mounts" if paths else "",
         hidapi_variable.description(item, goal.without_hidapi),
+        f"keep it on node {node}" if node else "",
     )
     giving = f"give it {Selection.of(goal.template)}"
     own_steps = [
         *_creations(kubectl, now, program, goal.template, options.device_class),
         *_changes(kubectl, terminal, now, item, change, *phrases, of_claims=giving),
     ]
-    plan = [*own_steps, *restart_permission.steps_to_grant(kubectl, workload)]
-    steps.show(terminal, plan, [*_notes(now, program, goal), *_notes_on_mounts(goal, removed)])
-    takes_turns = False
+    plan = [*own_steps, *page_rights.steps_to_grant(kubectl, workload)]
+    notes = [*_notes(terminal, now, program, goal), *about_nodes]
+    steps.show(terminal, plan, [*notes, *_notes_on_mounts(terminal, goal, removed)])
+    restarts = "template" in change.get("spec", {})
+    before: Sequence[Move] = ()
     if own_steps and not options.force:
-        may_ask = not options.dry_run
-        takes_turns = preflight.check(
-            kubectl, terminal, now, program, goal.template, may_ask=may_ask
+        before = preflight.check(
+            kubectl, terminal, now, found, restarts=restarts, may_ask=not options.dry_run
         )
     if options.dry_run:
         terminal.say(steps.DRY_RUN)
     else:
         _confirm_removal(terminal, paths, options)
-        if takes_turns:
-            scaling.scale(kubectl, workload, 0)
+        turns.run(kubectl, terminal, now, before)
         steps.run(plan)
-        if takes_turns or item["spec"].get("replicas") == 0:
+        is_stopped = any(isinstance(move, Stop) and move.workload == workload for move in before)
+        if is_stopped or not program.replicas:
             terminal.say(f"The next pod of {workload} gets the controllers. To start it, run:")
             terminal.say(f"    {workload.switch}")
         else:
-            old_pods = program.pods if "template" in change.get("spec", {}) else ()
-            _follow(kubectl, terminal, goal, paths, old_pods, options.timeout)
+            _follow(
+                kubectl, terminal, goal, paths, program.pods if restarts else (), options.timeout
+            )
     for warning in _warnings(now, program, goal, removed):
         terminal.finding(warning)
     return OK
+
+
+def _choose_node(
+    terminal: Terminal, now: Cluster, found: Forecast, options: Options
+) -> tuple[str, Sequence[str]]:
+    """Offer to keep a workload on one node, if the scheduler could move it to another room.
+
+    Returns the node if the user agrees, and the notes for a user who cannot be asked.
+    """
+    node = node_choice.node_to_offer(found)
+    if not node:
+        return "", ()
+    if options.dry_run or options.force or not terminal.interactive:
+        return "", node_choice.advice(now, found, node)
+    return node if node_choice.ask(terminal, found, node) else "", ()
 
 
 def _confirm_removal(terminal: Terminal, paths: Sequence[str], options: Options) -> None:
@@ -412,7 +447,7 @@ def _changes(
             yield text, partial(kubectl.delete, "pod", pod)
 
 
-def _notes(now: Cluster, program: Program, goal: _Goal) -> Iterator[str]:
+def _notes(terminal: Terminal, now: Cluster, program: Program, goal: _Goal) -> Iterator[str]:
     """Yield the remarks that `kubectl bluetooth use` prints below its list of planned changes.
 
     For example, they say which controllers the workload loses, which container gets the
@@ -435,11 +470,9 @@ def _notes(now: Cluster, program: Program, goal: _Goal) -> Iterator[str]:
             yield f"It also keeps its claim {claim.name}, which needs controllers of its own."
     yield from mount_removal.other_ways_to_input(goal.container)
     if goal.without_hidapi not in ("", privilege.container_with_our_variable(item)):
-        yield hidapi_variable.note(chosen)
-    if is_of_helm(item):
-        yield "helm upgrade keeps this, unless the chart sets the same fields itself."
-    if is_of_gitops(item):
-        yield "Argo CD or Flux can undo this. With -o yaml you get it for your repository instead."
+        yield hidapi_variable.note(chosen) if terminal.is_piped else hidapi_variable.SHORT_NOTE
+    if manager := manager_of(item):
+        yield _ABOUT_MANAGER[manager.kind].format(tool=manager.name)
     selection = Selection.of(goal.template)
     if selection.end_after and len(selection.named) + selection.players > 1:
         yield "With --end-after, the pod ends when any one of its controllers is off that long."
@@ -447,8 +480,13 @@ def _notes(now: Cluster, program: Program, goal: _Goal) -> Iterator[str]:
         yield "It has several replicas, and each of them needs controllers of its own."
 
 
-def _notes_on_mounts(goal: _Goal, removed: Sequence[Collision]) -> Iterator[str]:
-    yield from map(str, goal.collisions)
+def _notes_on_mounts(
+    terminal: Terminal, goal: _Goal, removed: Sequence[Collision]
+) -> Iterator[str]:
+    # The list of steps names the removed mounts. Scripts may look for the longer texts.
+    yield from (
+        str(found) for found in goal.collisions if terminal.is_piped or found not in removed
+    )
     if any(collision.covers_device_files for collision in removed):
         yield mount_collisions.LOSS
     if removed:
@@ -461,7 +499,7 @@ def _notes_on_mounts(goal: _Goal, removed: Sequence[Collision]) -> Iterator[str]
 def _undo(kubectl: Kubectl, terminal: Terminal, item: Object, dry_run: bool) -> int:
     """Run `use --undo`, which takes the controllers away from a workload.
 
-    This removes the claim, its templates and the web page's right to restart the workload. It
+    This removes the claim, its templates and the web page's rights over the workload. It
     restores the workload's earlier strategy and mounts. Returns the exit status.
     """
     workload = Workload.of(item)
@@ -470,13 +508,16 @@ def _undo(kubectl: Kubectl, terminal: Terminal, item: Object, dry_run: bool) -> 
         workload_patch.patch_to_remove_claim(item),
         mount_removal.restoring(item),
         hidapi_variable.patch(item, ""),
+        node_choice.releasing(item),
+        {"metadata": {"annotations": {REPLICAS: None}}} if REPLICAS in annotations_of(item) else {},
     )
     paths = mount_removal.restored_paths(item)
     of_mounts = f"mount {' and '.join(paths)} again" if paths else ""
-    phrases = of_mounts, hidapi_variable.description(item, "")
+    of_node = "remove its nodeSelector" if "spec" in node_choice.releasing(item) else ""
+    phrases = of_mounts, hidapi_variable.description(item, ""), of_node
     taking = "take its controllers away"
     plan = [
-        *restart_permission.steps_to_revoke(kubectl, workload),
+        *page_rights.steps_to_revoke(kubectl, workload),
         *_changes(kubectl, terminal, cluster, item, change, *phrases, of_claims=taking),
     ]
     for name in (found["metadata"]["name"] for found in program_of(cluster, workload).templates):
@@ -493,17 +534,13 @@ def _undo(kubectl: Kubectl, terminal: Terminal, item: Object, dry_run: bool) -> 
 
 
 def _run_page_only(kubectl: Kubectl, terminal: Terminal, item: Object, options: Options) -> int:
-    """Run `use --page-only`: let the web page restart the workload, or revoke that with --undo."""
+    """Run `use --page-only`: open the workload to the web page, or revoke that with --undo."""
     workload = Workload.of(item)
     if not options.undo and workload_patch.BEFORE not in item["metadata"].get("annotations", {}):
         raise Problem(f'First give it controllers: "{workload.use}".')
-    if not options.undo and (
-        problem := restart_permission.obstacle(kubectl, restart_permission.guards(kubectl))
-    ):
+    if not options.undo and (problem := page_rights.obstacle(kubectl)):
         raise Problem(problem)
-    change = (
-        restart_permission.steps_to_revoke if options.undo else restart_permission.steps_to_grant
-    )
+    change = page_rights.steps_to_revoke if options.undo else page_rights.steps_to_grant
     plan = list(change(kubectl, workload))
     steps.show(terminal, plan)
     if not options.dry_run:

@@ -9,6 +9,7 @@ from ..devices import claim_command, speakers
 from ..devices.lookup import address_in, find
 from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import USAGE, Problem
+from ..read_cluster import WITH_MANAGERS
 from ..shared.objects import Peripheral
 
 _KINDS = {
@@ -55,7 +56,7 @@ def _workload(kubectl: Kubectl, text: str) -> Object:
             USAGE,
         )
     try:
-        return kubectl.get(f"{known}s.apps", name)
+        return kubectl.get(f"{known}s.apps", name, WITH_MANAGERS)
     except KubectlError as error:
         if error.reason != "NotFound":
             raise

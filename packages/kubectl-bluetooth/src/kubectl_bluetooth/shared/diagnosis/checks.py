@@ -18,15 +18,18 @@ from ..text import readable
 from ..workloads import OWN_CLAIM
 from . import mount_collisions, waiting
 from .annotation_mistakes import misplaced, mistakes
-from .better_controller import better_controller
 from .cluster import (
     CONTAINER_ANNOTATION,
     Cluster,
+    Controller,
     Workload,
     annotations_of,
     claims_of,
 )
 from .containers import not_running
+from .forecast import Forecast, forecast
+from .gains import Gain, losses
+from .managers import manager_of, source_of
 from .mount_collisions import Collision
 from .programs import (
     DEFAULT_CONTAINER,
@@ -36,12 +39,11 @@ from .programs import (
     container_named_after,
     containers_with,
     is_for_media_bus,
-    is_of_gitops,
     our_claims,
-    source_of,
 )
 from .selection import Selection
 from .shortage import can_get, find_unmatched_request
+from .turn import advice
 
 
 class Step(Enum):
@@ -161,16 +163,17 @@ def _undone(cluster: Cluster, program: Program, item: Object) -> Iterator[Findin
         f"It was given {Selection.of(program.templates[0])}, but something has removed the claim"
         " from its pods."
     )
-    if is_of_gitops(item):
-        advice = "Your GitOps tool does that. Add the output of this command to its repository:"
-        yield Finding("problem", f"{text} {advice}", use_again(program, "-o", "yaml"))
+    manager = manager_of(item)
+    if manager is not None and manager.kind == "gitops":
+        remedy = "Your GitOps tool does that. Add the output of this command to its repository:"
+        yield Finding("problem", f"{text} {remedy}", use_again(program, "-o", "yaml"))
     else:
-        advice = (
+        remedy = (
             "This happens when the workload is replaced with its manifest. With -o yaml, the"
             " command below prints what the manifest lacks. If the workload needs no controller"
             " any more, run the command use with --undo instead."
         )
-        yield Finding("problem", f"{text} {advice}", use_again(program))
+        yield Finding("problem", f"{text} {remedy}", use_again(program))
 
 
 def _without_claim(cluster: Cluster, pod: Object, entry: Object) -> Iterator[Finding]:
@@ -202,13 +205,14 @@ def _match(cluster: Cluster, program: Program) -> Iterator[Finding]:
     """Yield findings if no controller matches a claim, or an allocated one is gone or unusable."""
     for _, claim in _claims(cluster, program.pods):
         if not claim.is_allocated and (finding := find_unmatched_request(cluster, claim.devices)):
-            yield waiting.without_controllers(cluster, program.workload, claim, finding)
+            yield waiting.without_controllers(cluster, program, claim, finding)
         elif claim.has_lost_controller:
             text = (
                 "Its controller is not listed any more. It was unpaired, or the operator on its"
                 " node is not running."
             )
-            yield _by_restart(program, f"{text} If it was unpaired, its pod has to start again")
+            gain = Gain((), "problem", f"{text} If it was unpaired, its pod has to start again")
+            yield _by_restart(cluster, forecast(cluster, program), gain)
     if cluster.is_partial and not allocated_to(cluster, program) and _wants_pods(program):
         for _, claim in _claims(cluster, program.all_pods):
             yield from filter(None, [find_unmatched_request(cluster, claim.devices)])
@@ -218,26 +222,27 @@ def _match(cluster: Cluster, program: Program) -> Iterator[Finding]:
 def _unusable(cluster: Cluster, program: Program) -> Iterator[Finding]:
     """Yield findings if an allocated controller is gone or unusable, or if none can connect."""
     held = allocated_to(cluster, program)
-    for controller in held:
-        if cluster.paired(controller.name).is_deleted:
-            yield _by_restart(program, f"{controller} is being unpaired, so its pod has to end")
-        elif controller.attributes.get("unavailable") == "gone":
-            text = f"{controller} is no longer paired with its node, so its pod has to start again"
-            yield _by_restart(program, text)
-        elif cluster.paired(controller.name).ready.reason == "NodeMoved":
-            text = f"The device files of {controller} have changed, so its pod has to start again"
-            yield _by_restart(program, text)
-        yield from filter(None, [cluster.fault_of(controller)])
-    # The web page shows such a fault on the controller itself.
-    if not cluster.is_partial and all(map(cluster.link_fault_of, held)):
-        yield from filter(None, map(cluster.link_fault_of, held))
+    for gain in losses(cluster, held):
+        yield _by_restart(cluster, forecast(cluster, program), gain)
+    faults = [_fault_of(cluster, controller) for controller in held]
+    if faults and all(faults):
+        found = forecast(cluster, program)
+        yield from (_by_restart(cluster, found, gain) for gain in found.gains)
+        yield from filter(None, faults)
 
 
-def _by_restart(program: Program, text: str) -> Finding:
-    """Return a problem that a new pod solves. `text` lacks its full stop."""
-    if command := program.workload.restart:
-        return Finding("problem", f"{text}:", command)
-    return Finding("problem", f"{text}. Delete the pod, and create it again.")
+def _fault_of(cluster: Cluster, controller: Controller) -> Finding | None:
+    """Return why a controller delivers no input, even after a press of a button, or None."""
+    # The web page shows a fault of the connection on the controller itself.
+    of_link = None if cluster.is_partial else cluster.link_fault_of(controller)
+    return cluster.fault_of(controller) or of_link
+
+
+def _by_restart(cluster: Cluster, found: Forecast, gain: Gain) -> Finding:
+    """Return a finding that gives a reason for a restart, and says how to restart safely."""
+    if command := advice(cluster, found, is_for_sleep=gain.is_for_sleep):
+        return Finding(gain.status, f"{gain.text}:", command)
+    return Finding(gain.status, f"{gain.text}. Delete the pod, and create it again.")
 
 
 def _allocation(cluster: Cluster, program: Program) -> Iterator[Finding]:
@@ -307,8 +312,8 @@ def _device_files(cluster: Cluster, program: Program) -> Iterator[Finding]:
     for pod in program.all_pods:
         for claim, found in collisions_in(cluster, pod):
             if covering := [collision for collision in found if collision.covers_device_files]:
-                advice, command = how_to_remove(program, pod, claim, found)
-                yield Finding("problem", f"{covering[0]} {advice}", command)
+                remedy, command = how_to_remove(program, pod, claim, found)
+                yield Finding("problem", f"{covering[0]} {remedy}", command)
     for pod, claim in _claims(cluster, program.pods):
         if pod["spec"].get("hostUsers") is False and not _is_for_user_namespace(claim):
             text = "With hostUsers: false it cannot open its controllers."
@@ -407,8 +412,8 @@ def _why_no_pod(item: Object) -> str:
 def _next_start(cluster: Cluster, program: Program) -> Iterator[Finding]:
     """Yield findings if a workload's next pod would not get the controllers that it uses now.
 
-    Its claim or claim template was deleted, no paired device matches the claim, or a controller
-    that it uses no longer matches, for example after a rename.
+    Its claim or claim template was deleted, no paired device matches the claim, the forecast finds
+    an obstacle, or a controller that it uses no longer matches, for example after a rename.
     """
     held = allocated_to(cluster, program)
     pods = [program.next_pod] if program.next_pod else program.pods
@@ -424,6 +429,8 @@ def _next_start(cluster: Cluster, program: Program) -> Iterator[Finding]:
         if finding := find_unmatched_request(cluster.all_connected, claim.devices, held):
             status: Status = "problem" if held else "warning"
             yield Finding(status, f"Its next pod will not start. {finding.text}", finding.command)
+    if any(_claims(cluster, pods)) and (found := forecast(cluster.switched_on, program).obstacle):
+        yield Finding("warning", f"Its next pod will not start. {found.text}", found.command)
     for controller in held:
         wanted = [claim.devices for _, claim in _claims(cluster, pods)]
         if wanted and not any(can_get(cluster, devices, controller) for devices in wanted):
@@ -432,12 +439,24 @@ def _next_start(cluster: Cluster, program: Program) -> Iterator[Finding]:
 
 
 def _best_controllers(cluster: Cluster, program: Program) -> Iterator[Finding]:
-    """Yield findings if one of the controllers cannot connect, or a restart gets better ones."""
-    if not cluster.is_partial:
-        yield from filter(None, map(cluster.link_fault_of, allocated_to(cluster, program)))
-    for pod, claim in _claims(cluster, program.pods):
-        assert claim.claim is not None
-        yield from filter(None, [better_controller(cluster, pod, claim.entry, claim.claim)])
+    """Yield findings if one of the controllers has a fault, or a restart gets better ones."""
+    held = allocated_to(cluster, program)
+    if not held:
+        return
+    found = forecast(cluster, program)
+    yield from filter(None, (_fault_of(cluster, controller) for controller in held))
+    yield from (_by_restart(cluster, found, gain) for gain in found.gains)
+    if any(controller.is_on for controller in held) or found.doubt:
+        return
+    off = f"It has {held[0]}, which is off."
+    if found.lacks_controller_that_is_on and cluster.can_stop(program.workload):
+        text = f"{off} {waiting.in_use(found)} The workloads can take turns with this command:"
+        yield Finding("warning", text, program.workload.switch)
+    for node, controllers in found.alone.by_node.items():
+        for controller in controllers:
+            if controller.is_on and node != held[0].node:
+                text = f"{off} {controller} is on and free on node {node}."
+                yield Finding("warning", f"{text} A nodeSelector makes it run there.")
 
 
 def _success(cluster: Cluster, program: Program) -> Finding:

@@ -12,7 +12,7 @@ import json
 import re
 import shlex
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any, NamedTuple
@@ -183,10 +183,12 @@ class Cluster:
     # The DeviceTaintRules, which are read in the same case.
     taint_rules: Mapping[str, Object] = field(default_factory=dict)
     # True if this contains only what the web page may read: the Peripherals, the templates, and
-    # some workloads.
+    # some workloads and claims.
     is_partial: bool = False
     # The time at which the objects were read, in seconds since the epoch.
     now: float = field(default_factory=time.time)
+    # The workloads that can be read, but that the web page may not stop.
+    fixed: Collection[Workload] = ()
 
     @classmethod
     def partial(
@@ -194,21 +196,30 @@ class Cluster:
         peripherals: Sequence[Object],
         templates: Sequence[Object],
         workloads: Mapping[Workload, Object],
+        claims: Sequence[Object] = (),
+        fixed: Collection[Workload] = (),
     ) -> Cluster:
-        """Build a Cluster for the web page, which may not read pods, claims, classes or slices.
+        """Build a Cluster for the web page, which may not read pods, nodes, classes or slices.
 
-        The ResourceSlices are reconstructed from the Peripherals.
+        The ResourceSlices are reconstructed from the Peripherals, in the order of the operator.
         """
-        slices = {
-            known.name: {"spec": {"nodeName": known.node, "devices": [_device_of(known)]}}
-            for known in map(Peripheral.parse, peripherals)
-        }
+        by_age = sorted(peripherals, key=lambda item: item["metadata"].get("creationTimestamp", ""))
+        parsed = [*map(Peripheral.parse, by_age)]
+        on = [known for known in parsed if known.connected.status == "True"]
+        off = [known for known in parsed if known.connected.status != "True"]
+        off.sort(key=lambda known: known.last_connected_at, reverse=True)
+        slices: dict[str, Object] = {}
+        for known in sorted((*on, *off), key=lambda known: known.is_shared):
+            empty: Object = {"spec": {"nodeName": known.node, "devices": []}}
+            slices.setdefault(known.node, empty)["spec"]["devices"].append(_device_of(known))
         return cls(
             workloads=workloads,
             templates={key_of(item): item for item in templates},
             slices=slices,
             peripherals={key_of(item): item for item in peripherals},
+            claims={key_of(item): item for item in claims},
             is_partial=True,
+            fixed=fixed,
         )
 
     @cached_property
@@ -273,6 +284,10 @@ class Cluster:
         """
         return self.with_attribute("connected", True)
 
+    def controller(self, name: str) -> Controller | None:
+        """Return the controller whose Peripheral has this name, or None if no slice lists it."""
+        return next((found for found in self.controllers if found.name == name), None)
+
     def paired(self, name: str) -> Peripheral:
         """Return the parsed Peripheral with this name, or an empty Peripheral if it is unknown."""
         return Peripheral.parse(self.peripherals.get(name, {"metadata": {"name": name}}))
@@ -284,8 +299,10 @@ class Cluster:
             unblock = f"kubectl bluetooth unblock {known.address}"
             return Finding("problem", f"{controller} is blocked.", unblock)
         if known.ready.status == "False":
-            describe = f"kubectl describe peripheral {controller.name}"
-            return Finding("problem", f"{controller}: {known.ready.message}", describe)
+            command = f"kubectl describe peripheral {controller.name}"
+            if known.ready.reason == "KeyMissing":
+                command = f"kubectl bluetooth pair {known.address}"
+            return Finding("problem", f"{controller}: {known.ready.message}", command)
         return None
 
     def link_fault_of(self, controller: Controller) -> Finding | None:
@@ -317,6 +334,45 @@ class Cluster:
 
         return self._with_devices(changed)
 
+    def with_connected(self, name: str) -> Cluster:
+        """Return a copy of this cluster as it would be if the user switched one controller on.
+
+        The operator then lists the controller before those that are off.
+        """
+        changed = self.with_attribute("connected", True, name)
+        first = {found.name for found in changed.controllers if found.is_on}
+
+        def rank(device: Object) -> tuple[bool, bool]:
+            return self.paired(device["name"]).is_shared, device["name"] not in first
+
+        slices = {
+            key: {"spec": {**found["spec"], "devices": sorted(found["spec"]["devices"], key=rank)}}
+            for key, found in changed.slices.items()
+        }
+        return replace(self, slices=slices)
+
+    def without_device(self, name: str) -> Cluster:
+        """Return a copy of this cluster whose ResourceSlices do not list a device."""
+        slices = {}
+        for key, resource_slice in self.slices.items():
+            listed = resource_slice["spec"].get("devices") or ()
+            others = [device for device in listed if device["name"] != name]
+            slices[key] = {"spec": {**resource_slice["spec"], "devices": others}}
+        return replace(self, slices=slices)
+
+    def on_node(self, node: str) -> Cluster:
+        """Return a copy of this cluster that has only the controllers of one node."""
+        slices = {
+            key: found
+            for key, found in self.slices.items()
+            if found["spec"].get("nodeName") == node
+        }
+        return replace(self, slices=slices)
+
+    def with_workload(self, item: Object) -> Cluster:
+        """Return a copy of this cluster with a workload, which the user may get but not list."""
+        return replace(self, workloads={Workload.of(item): item, **self.workloads})
+
     def _with_devices(self, changed: Callable[[Object], Object]) -> Cluster:
         """Return a copy of this cluster in which a function has changed each device."""
         slices = {
@@ -347,6 +403,67 @@ class Cluster:
         status = self.claims.get(claim, {}).get("status", {})
         keys = (f"{namespace}/{user['name']}" for user in status.get("reservedFor", ()))
         return [self.pods[key] for key in keys if key in self.pods]
+
+    def can_stop(self, workload: Workload) -> bool:
+        """Return whether a workload is a known Deployment or StatefulSet that may be scaled."""
+        return bool(workload.use) and workload in self.workloads and workload not in self.fixed
+
+    def keepers(self, controller: Controller, own: Workload) -> set[Workload] | None:
+        """Return the workloads that keep a claimed controller, or None if they are not known.
+
+        A workload keeps the controller if its pod goes on running, or is about to be replaced.
+        `own` is a workload to recognise even if its object cannot be read.
+        """
+        if controller.claim in self.claims and not self.is_partial:
+            pods = self.users(controller.claim)
+            running = {Workload.of(pod) for pod in pods if is_live(pod)}
+            return running | set(filter(self._has_replicas, map(Workload.of, pods)))
+        names = self._pod_names(controller)
+        users = {user for user in (*self.workloads, own) if any(map(user.has_pod, names))}
+        if not users:
+            return None
+        return {user for user in users if user == own or self._has_replicas(user)}
+
+    def is_being_released(self, controller: Controller) -> bool:
+        """Return whether a controller is still allocated, although all its pods are ending."""
+        if controller.claim not in self.claims:
+            return False
+        if self.is_partial:
+            names = self._pod_names(controller)
+            users = [user for user in self.workloads if any(map(user.has_pod, names))]
+            return bool(users) and not any(map(self._has_replicas, users))
+        reserved = self.claims[controller.claim].get("status", {}).get("reservedFor", ())
+        is_for_pods = bool(reserved) and all(user["resource"] == "pods" for user in reserved)
+        return is_for_pods and not any(map(is_live, self.users(controller.claim)))
+
+    def claims_of_pods(self, workload: Workload) -> list[Object]:
+        """Return the claims that the pods of a workload own or use, judging by the pods' names."""
+        found = []
+        for claim in self.claims.values():
+            metadata = claim["metadata"]
+            reserved = claim.get("status", {}).get("reservedFor", ())
+            pods = (*reserved, *metadata.get("ownerReferences", ()))
+            if any(workload.has_pod(f"{metadata['namespace']}/{pod['name']}") for pod in pods):
+                found.append(claim)
+        return found
+
+    def has_waiting_claim(self, workload: Workload) -> bool:
+        """Return whether the web page can see a claim of a workload that waits for controllers."""
+        claims = self.claims_of_pods(workload) if self.is_partial else []
+        return any(
+            "allocation" not in claim.get("status", {}) and self.is_ours(devices_of(claim))
+            for claim in claims
+        )
+
+    def _has_replicas(self, workload: Workload) -> bool:
+        return bool(self.workloads.get(workload, {}).get("spec", {}).get("replicas"))
+
+    def _pod_names(self, controller: Controller) -> list[str]:
+        """Return the pods of a controller as namespace/name, without reading any pod."""
+        namespace = controller.claim.partition("/")[0]
+        reserved = self.claims.get(controller.claim, {}).get("status", {}).get("reservedFor", ())
+        names = [f"{namespace}/{user['name']}" for user in reserved]
+        return names or list(self.paired(controller.name).pods)
 
     def is_ours(self, devices: Object) -> bool:
         """Return whether the `devices` field of a claim requests a device of this driver.

@@ -20,8 +20,7 @@ from .programs import PodClaim, has_discovery
 
 LOSS = (
     "Without the node's /dev/input, the program loses USB keyboards, wired gamepads and infrared"
-    " receivers. It also loses the input devices that it creates itself, as Sunshine does for a"
-    " streaming client."
+    " receivers, and any input device that it creates itself."
 )
 _INPUT = "/dev/input"
 _UDEV = "/run/udev"

@@ -10,9 +10,30 @@ from collections.abc import Collection
 from ..finding import Finding
 from ..objects import Object
 from .cluster import Cluster
-from .programs import Program, source_of
+from .managers import source_of
+from .programs import Program
 
-_HOSTNAME = "kubernetes.io/hostname"
+HOSTNAME = "kubernetes.io/hostname"
+
+
+def possible_nodes(cluster: Cluster, program: Program) -> list[str]:
+    """Return the nodes with controllers to which the scheduler can send a workload's next pod."""
+    # A pod that runs has a nodeName too, so only the nodeName of a pod template counts.
+    if program.next_pod is not None and program.next_pod["spec"].get("nodeName"):
+        return []
+    spec = program.model_pod["spec"]
+    nodes = sorted({controller.node for controller in cluster.controllers})
+    # The web page cannot read the labels of nodes. The hostname is nearly always the node's name.
+    hostname = spec.get("nodeSelector", {}).get(HOSTNAME)
+    if not cluster.nodes and hostname in nodes:
+        return [hostname]
+    return [node for node in nodes if obstacle(cluster, spec, node) is None]
+
+
+def hostname_of(cluster: Cluster, node: str) -> str:
+    """Return the value of a node's label kubernetes.io/hostname, or else the node's name."""
+    labels = cluster.nodes.get(node, {}).get("metadata", {}).get("labels", {})
+    return str(labels.get(HOSTNAME, node))
 
 
 def bypass(cluster: Cluster, program: Program, spec: Object) -> Finding | None:
@@ -23,15 +44,14 @@ def bypass(cluster: Cluster, program: Program, spec: Object) -> Finding | None:
     node = spec.get("nodeName")
     if not node:
         return None
-    labels = cluster.nodes.get(node, {}).get("metadata", {}).get("labels", {})
-    hostname = labels.get(_HOSTNAME, node)
+    hostname = hostname_of(cluster, node)
     source = source_of(program.item) if program.item is not None else ""
     text = (
         "Its pod sets nodeName, which bypasses the scheduler, and only the scheduler gives a pod"
-        f" its controllers. Replace nodeName with the nodeSelector {_HOSTNAME}={hostname} in"
+        f" its controllers. Replace nodeName with the nodeSelector {HOSTNAME}={hostname} in"
         f" {source or 'your manifest'}"
     )
-    change = {"spec": {"nodeName": None, "nodeSelector": {_HOSTNAME: hostname}}}
+    change = {"spec": {"nodeName": None, "nodeSelector": {HOSTNAME: hostname}}}
     command = "" if source else program.workload.patch_command(change)
     return Finding("problem", f"{text}, and with this command:" if command else f"{text}.", command)
 

@@ -15,8 +15,9 @@ from ..finding import Finding
 from ..objects import GROUP, Object
 from .checks import use_again
 from .cluster import Cluster, annotations_of
+from .managers import source_of
 from .mount_collisions import mounts_udev
-from .programs import Program, has_discovery, source_of
+from .programs import Program, has_discovery
 from .shortage import can_get
 
 HIDAPI = "SDL_JOYSTICK_HIDAPI"
@@ -117,7 +118,9 @@ def _about_sdl(
             " of the files of the claim, and loses the gamepad at its first sleep. To prevent that,"
             f" set {HIDAPI}=0"
         )
-        if program.templates:
+        if any("configMapRef" in source for source in container.get("envFrom", ())):
+            yield Finding("warning", f"{text}, unless its ConfigMap sets that variable already.")
+        elif program.templates:
             yield Finding("warning", f"{text} with this command:", use_again(program))
         else:
             yield _with_patch(program, text, {"name": name, "env": [HIDAPI_OFF]})

@@ -31,9 +31,8 @@ DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"
 # An annotation on each template that `use` creates. The template with the highest revision is the
 # template that `use` gave to the workload last.
 REVISION = f"{GROUP}/revision"
-# The prefixes of the labels and annotations that mark an object which a tool applies again and
-# again. The tools are Argo CD, Flux, and Fleet or the manifests folder of k3s.
-_GITOPS = ("argocd.argoproj.io/", "kustomize.toolkit.fluxcd.io/", "objectset.rio.cattle.io/")
+# The annotation in which a stopped workload records how many replicas it had, if more than one.
+REPLICAS = f"{GROUP}/replicas"
 
 
 @dataclass(frozen=True)
@@ -99,6 +98,38 @@ class Program:
         return {"metadata": metadata, "spec": _with_annotated_claim(pod)}
 
     @property
+    def model_pod(self) -> Object:
+        """The pod that the workload would create now, or else an existing pod, or an empty pod."""
+        empty = {"metadata": {"namespace": self.workload.namespace}, "spec": {}}
+        return self.next_pod or next(iter(self.pods), empty)
+
+    @property
+    def replicas(self) -> int:
+        """The number of pods that a Deployment or a StatefulSet should have; otherwise 0."""
+        return int(self.item["spec"].get("replicas", 0)) if self.item is not None else 0
+
+    @property
+    def replicas_when_started(self) -> int:
+        """The number of replicas, or for a stopped workload the number that it had before."""
+        text = annotations_of(self.item or {}).get(REPLICAS, "")
+        recorded = int(text) if text.isdecimal() and len(text) < 4 else 0
+        return self.replicas or recorded or 1
+
+    @property
+    def can_restart(self) -> bool:
+        """Whether `kubectl rollout restart` would stop the workload's pod, and then start another.
+
+        That requires a Deployment or StatefulSet that has replicas and is not paused. A Deployment
+        must not use rolling updates, and a StatefulSet must not use the strategy OnDelete.
+        """
+        if self.item is None or not self.replicas:
+            return False
+        spec = self.item["spec"]
+        is_rolling = spec.get("strategy", {}).get("type") == "RollingUpdate"
+        is_manual = spec.get("updateStrategy", {}).get("type") == "OnDelete"
+        return not (spec.get("paused") or is_rolling or is_manual)
+
+    @property
     def all_pods(self) -> list[Object]:
         """The workload's running or starting pods, then the pod it would create next, if known."""
         return [*self.pods, *filter(None, [self.next_pod])]
@@ -110,7 +141,12 @@ class Program:
         That container is meant to get the workload's controllers.
         """
         marks = annotations_of(self.templates[0]) if self.templates else {}
-        return marks.get(CONTAINER_ANNOTATION, "")
+        name = marks.get(CONTAINER_ANNOTATION, "")
+        if self.item is None:
+            return name
+        # A new version of a chart can have renamed the container.
+        containers = self.item["spec"]["template"]["spec"]["containers"]
+        return name if any(container["name"] == name for container in containers) else ""
 
 
 def programs(cluster: Cluster) -> list[Program]:
@@ -279,31 +315,3 @@ def is_for_media_bus(cluster: Cluster, claim: PodClaim) -> bool:
     if claim.held:
         return all(controller.is_media_bus for controller in claim.held)
     return "mediaBus" in json.dumps([claim.devices, class_specs(cluster, claim.devices)])
-
-
-def is_of_helm(item: Object) -> bool:
-    """Return whether Helm has installed an object."""
-    return "meta.helm.sh/release-name" in annotations_of(item)
-
-
-def is_of_gitops(item: Object) -> bool:
-    """Return whether a GitOps tool applies an object, and so undoes changes in the cluster."""
-    marks = {**item["metadata"].get("labels", {}), **annotations_of(item)}
-    return any(key.startswith(_GITOPS) for key in marks)
-
-
-def source_of(item: Object) -> str:
-    """Describe where the user must edit a workload because a tool would undo a direct patch.
-
-    The result is a phrase for a message. It names the Helm release, the GitOps manifest or the
-    owner of the workload, and is empty if no tool manages the workload.
-    """
-    if is_of_helm(item):
-        release = annotations_of(item)["meta.helm.sh/release-name"]
-        return f"the values or the chart of the Helm release {release}"
-    if is_of_gitops(item):
-        return "the manifest that your GitOps tool applies"
-    owners = [
-        owner for owner in item["metadata"].get("ownerReferences", ()) if owner.get("controller")
-    ]
-    return f"the {owners[0]['kind']} {owners[0]['name']}, which owns it" if owners else ""

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from ..text import readable
 from .cluster import Cluster, as_attribute
-from .predictions import controller_of, wants
 from .programs import Program, programs
+from .shortage import wants
 
 
 def broken_by_rename(cluster: Cluster, device: str, name: str) -> list[Program]:
@@ -15,8 +15,8 @@ def broken_by_rename(cluster: Cluster, device: str, name: str) -> list[Program]:
     name that the device reports.
     """
     renamed = cluster.with_attribute("name", as_attribute(readable(name)), device)
-    before = controller_of(cluster, device)
-    after = controller_of(renamed, device)
+    before = cluster.controller(device)
+    after = renamed.controller(device)
     if before is None or after is None:
         return []
     return [

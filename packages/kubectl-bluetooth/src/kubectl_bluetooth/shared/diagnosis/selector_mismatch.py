@@ -92,11 +92,17 @@ def describe(selectors: Sequence[str]) -> str:
     return f"a device for which this holds: {conditions}" if conditions else "a controller"
 
 
-def mismatch(cluster: Cluster, option: Object, suspects: Sequence[Controller] = ()) -> Finding:
+def mismatch(
+    cluster: Cluster,
+    option: Object,
+    suspects: Sequence[Controller] = (),
+    needed: Sequence[Controller] = (),
+) -> Finding:
     """Return a finding that explains why no paired device matches a request, and what to do.
 
     `option` is one alternative of a device request in a claim. `suspects` are controllers that may
-    have matched before. The advice, such as to rename a controller, considers them first.
+    have matched before. The advice, such as to rename a controller, considers them first. It never
+    concerns the controllers in `needed`, which other requests of the claim name.
     """
     selectors = expressions(cluster, option)
     paired = [controller for controller in cluster.controllers if not controller.is_media_bus]
@@ -106,9 +112,8 @@ def mismatch(cluster: Cluster, option: Object, suspects: Sequence[Controller] = 
     if len(paired) > _MOST_LISTED:
         reasons.append(f"{len(paired) - _MOST_LISTED} more do not fit either")
     why = f"No paired controller matches: {'; '.join(reasons)}." if paired else "None is paired."
-    advice, command = _advice(
-        selectors, [*suspects, *(controller for controller in paired if not controller.claim)]
-    )
+    free = [*suspects, *(controller for controller in paired if not controller.claim)]
+    advice, command = _advice(selectors, [found for found in free if found not in needed])
     return Finding("problem", f"It asks for {describe(selectors)}. {why} {advice}", command)
 
 

@@ -8,8 +8,9 @@ from collections.abc import Collection, Sequence
 from ..finding import Finding
 from ..objects import GROUP, Object
 from .cluster import Cluster, Controller, Workload, options, requests
+from .programs import Program, our_claims
 from .selection import DEVICE_CLASS
-from .selector_mismatch import expressions, fits, mismatch
+from .selector_mismatch import compared_with, expressions, fits, mismatch
 
 # The option for `kubectl patch` that sets the strategy of a Deployment to Recreate.
 RECREATE = """--patch='{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'"""
@@ -38,6 +39,12 @@ def can_get(cluster: Cluster, devices: Object, controller: Controller) -> bool:
     )
 
 
+def wants(cluster: Cluster, program: Program, controller: Controller) -> bool:
+    """Return whether a workload's next pod asks for a controller, once that is connected."""
+    claims = our_claims(cluster, program.model_pod)
+    return any(can_get(cluster, claim.devices, controller) for claim in claims)
+
+
 def find_unmatched_request(
     cluster: Cluster, devices: Object, suspects: Sequence[Controller] = ()
 ) -> Finding | None:
@@ -47,13 +54,24 @@ def find_unmatched_request(
     None if nothing is found. `devices` is the `devices` field of the claim. `suspects` are the
     controllers that the workload uses now, which the advice considers first.
     """
-    for request in filter(lambda request: _may_be_ours(cluster, request), requests(devices)):
+    for request in filter(lambda request: may_be_ours(cluster, request), requests(devices)):
         last = options(request)[-1]  # the last alternative asks for the least
         if (name := last["deviceClassName"]) not in cluster.classes and not cluster.is_partial:
             return _without_class(name)
         if not any(matching(cluster, option) for option in options(request)):
-            return mismatch(cluster, last, suspects)
+            return mismatch(cluster, last, suspects, _named_in(cluster, devices))
     return None
+
+
+def _named_in(cluster: Cluster, devices: Object) -> list[Controller]:
+    """Return the controllers that the requests of a claim select by their name or address."""
+    return [
+        controller
+        for request in requests(devices)
+        for option in options(request)
+        if any(compared_with(word, expressions(cluster, option)) for word in ("name", "address"))
+        for controller in matching(cluster, option)
+    ]
 
 
 def _without_class(name: str) -> Finding:
@@ -89,14 +107,14 @@ def shortage(
     `devices` is the `devices` field of the claim. `ending` lists claims, as namespace/name, that
     are about to be released. Their controllers count as free.
     """
-    for request in filter(lambda request: _may_be_ours(cluster, request), requests(devices)):
+    for request in filter(lambda request: may_be_ours(cluster, request), requests(devices)):
         found = [_shortage(cluster, workload, option, ending) for option in options(request)]
         if found and all(found):
             return found[-1]  # the last alternative asks for the least
     return None
 
 
-def _may_be_ours(cluster: Cluster, request: Object) -> bool:
+def may_be_ours(cluster: Cluster, request: Object) -> bool:
     """Return whether a request is for this driver's devices, or names an unknown DeviceClass.
 
     A claim can also request the devices of other drivers.
@@ -186,7 +204,7 @@ def _in_use(cluster: Cluster, workload: Workload, controller: Controller) -> Fin
         text = f"Its pod {pod['name']} has {controller} in the claim {controller.claim}."
         return Finding("problem", text, f"kubectl describe {workload.arguments}")
     text = f"{controller} is in use by {holder}. Pair another controller, or stop that workload."
-    return Finding("problem", text, holder.use and f"kubectl scale {holder.arguments} --replicas=0")
+    return Finding("problem", text)
 
 
 def too_many_replicas(workload: Workload, replicas: int, possible: int) -> Finding:

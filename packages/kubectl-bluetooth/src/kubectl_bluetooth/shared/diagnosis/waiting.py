@@ -14,9 +14,10 @@ from datetime import datetime
 from ..finding import Finding, Status
 from ..objects import Condition, Object, address_of
 from . import placement
-from .cluster import Cluster, Workload, describe_command, options, requests
+from .cluster import Cluster, describe_command, options, requests
+from .forecast import Forecast, forecast
 from .programs import PodClaim, Program
-from .shortage import can_get, find_unmatched_request, matching, shortage
+from .shortage import can_get, matching, shortage
 
 PATIENCE = 60.0  # seconds
 _LONGEST_MESSAGE = 400  # characters
@@ -44,29 +45,51 @@ def without_claim(cluster: Cluster, pod: Object) -> Finding:
 
 
 def without_controllers(
-    cluster: Cluster, workload: Workload, claim: PodClaim, cause: Finding
+    cluster: Cluster, program: Program, claim: PodClaim, cause: Finding
 ) -> Finding:
     """Return the finding for a pod that gets no controllers, for the reason `cause`.
 
     It is only a warning if the pod would start as soon as the user switches a controller on.
     """
-    switched_on = cluster.switched_on
-    if not (
-        find_unmatched_request(switched_on, claim.devices)
-        or shortage(switched_on, workload, claim.devices)
-    ):
+    needed = program.replicas_when_started
+    now = forecast(cluster, program).alone.replicas
+    if now < needed <= forecast(cluster.switched_on, program).alone.replicas:
         wanted = (found for found in cluster.controllers if can_get(cluster, claim.devices, found))
         fault = next(filter(None, map(cluster.link_fault_of, wanted)), None)
         cause = fault or replace(cause, status="warning")
     return replace(cause, text=f"Its pod is Pending. {cause.text}")
 
 
+def in_use(found: Forecast) -> str:
+    """Return the sentences that say which other workloads have the controllers of a workload."""
+    return " ".join(
+        f"{' and '.join(map(str, share))} {'is' if len(share) == 1 else 'are'} in use by {holder}."
+        for holder, share in found.best.holders.items()
+    )
+
+
+def _cause(cluster: Cluster, program: Program, claim: PodClaim) -> Finding | None:
+    """Return why a claim of a waiting pod is not allocated, or None if no cause is known."""
+    found = forecast(cluster, program)
+    if found.obstacle is not None:
+        return found.obstacle
+    if not found.needs_holders:
+        # The pod can be older than the workload's template, or wait for its own predecessor.
+        return shortage(cluster, program.workload, claim.devices)
+    if cluster.can_stop(program.workload):
+        text = "Pair another controller, or let the workloads take turns with this command:"
+        return Finding("problem", f"{in_use(found)} {text}", program.workload.switch)
+    stops = (f"kubectl scale {holder.arguments} --replicas=0" for holder in found.best.holders)
+    text = f"{in_use(found)} Pair another controller, or stop that workload."
+    return Finding("problem", text, " && ".join(stops))
+
+
 def unscheduled(cluster: Cluster, program: Program, pod: Object, claim: PodClaim) -> Finding:
     """Return a finding that explains why the scheduler has not placed a pod and its claim."""
     if bypass := placement.bypass(cluster, program, pod["spec"]):
         return bypass
-    if not claim.is_allocated and (found := shortage(cluster, program.workload, claim.devices)):
-        return without_controllers(cluster, program.workload, claim, found)
+    if not claim.is_allocated and (cause := _cause(cluster, program, claim)):
+        return without_controllers(cluster, program, claim, cause)
     wanted = (option for request in requests(claim.devices) for option in options(request))
     controllers = claim.held or [found for option in wanted for found in matching(cluster, option)]
     nodes = sorted({controller.node for controller in controllers})
@@ -84,10 +107,11 @@ def unscheduled(cluster: Cluster, program: Program, pod: Object, claim: PodClaim
 
 def refused(cluster: Cluster, pod: Object, claim: PodClaim) -> Finding | None:
     """Return a problem if the operator has refused to prepare the claim of a starting pod."""
-    refusal = _last_warning(cluster, pod, "FailedPrepareDynamicResources")
-    if not refusal or not _is_being_created(pod):
+    # After any later event, such as the pull of an image, the refusal is over.
+    last: Object = next(iter(cluster.events_of(pod)), {})
+    if last.get("reason") != "FailedPrepareDynamicResources" or not _is_being_created(pod):
         return None
-    text = _OF_KUBELET.sub("", refusal)
+    text = _OF_KUBELET.sub("", last.get("message", ""))
     for controller in claim.held:
         text = text.replace(f"Controller {address_of(controller.name)}", str(controller))
     return Finding("problem", f"Its pod cannot start. {text}", "kubectl bluetooth list")

@@ -1,0 +1,289 @@
+"""Generates households from a seed, in which the real scheduler gives controllers to programs.
+
+A household has its own nodes and its own namespace, so that many can share one control plane. This
+module stands in for the operators, and `standin` for the kubelets.
+"""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from typing import Any
+
+from kubectl_bluetooth.shared.diagnosis.cluster import Cluster, Workload, key_of, results
+from kubectl_bluetooth.shared.objects import GROUP, Peripheral, address_of
+from kubectl_bluetooth.workloads.template import Requirements, template
+
+from harness.cluster import standin
+from harness.cluster.client import ApiClient, Object
+from harness.cluster.scheduling import DISCONNECTED, NO_INPUT_NODE, NODES, device, resource_slice
+from harness.waiting import wait_until
+
+_DRA = "/apis/resource.k8s.io/v1"
+_PERIPHERALS = f"/apis/{GROUP}/v1alpha1/peripherals"
+_HOSTNAME = "kubernetes.io/hostname"
+# What a program asks for. A number is a number of players. The last three are not claims of `use`.
+_WISHES = (
+    *("1", "1", "2", "2", "4", "4", "named", "two named", "named 1", "named 2", "kiosk", "kiosk 2"),
+    *("all", "exactly two", "standing 2"),
+)
+_TIMEOUT = 120.0  # seconds
+
+
+@dataclass
+class Pad:
+    """A paired gamepad or remote. `fault` is the reason of its condition Ready, if that is false."""
+
+    kind: str
+    node: str
+    is_on: bool
+    fault: str = ""
+
+
+class Household:
+    """One or two nodes with up to five controllers, and two or three Deployments."""
+
+    def __init__(self, api: ApiClient, seed: int) -> None:
+        self._api = api
+        self._seed = seed
+        self.dice = random.Random(seed)
+        self.name = f"house-{seed}"
+        rooms = ("den", "attic")[: self.dice.choice((1, 1, 2))]
+        self.nodes = [f"{self.name}-{room}" for room in rooms]
+        self.pads: dict[str, Pad] = {}
+        self.wishes: dict[str, str] = {}
+        self._deployments = f"/apis/apps/v1/namespaces/{self.name}/deployments"
+        self._pods = f"/api/v1/namespaces/{self.name}/pods"
+        self._own_dra = f"{_DRA}/namespaces/{self.name}"
+
+    def __str__(self) -> str:
+        return f"HOUSEHOLD={self._seed}: {self.pads}, {self.wishes}"
+
+    @contextmanager
+    def lived_in(self) -> Iterator[None]:
+        """Start the programs one after another, and then let things happen to the controllers."""
+        api = self._api
+        dice = self.dice
+        api.create("/api/v1/namespaces", {"metadata": {"name": self.name}})
+        for node in self.nodes:
+            labels = {"house": self.name, _HOSTNAME: node}
+            api.create(NODES, {"metadata": {"name": node, "labels": labels}})
+            standin.ready_node(api, node)
+        try:
+            with standin.kubelets(api, self.name, ends_after=0):
+                for _ in range(dice.randint(1, 4)):
+                    self._pair()
+                self._publish_slices()
+                for name in ("kodi", "game", "doom")[: dice.randint(2, 3)]:
+                    self._add_program(name)
+                    self.settle()
+                self._pass_a_day()
+                yield
+                for name in self.wishes:
+                    self.scale(name, 0)
+                self.settle()
+        finally:
+            for node in self.nodes:
+                api.delete(f"{_DRA}/resourceslices/{node}")
+                api.delete(f"{NODES}/{node}")
+            for name in self.pads:
+                api.delete(f"{_PERIPHERALS}/{name}")
+
+    def scale(self, name: str, replicas: int) -> None:
+        """Set the replicas of a Deployment."""
+        change = {"spec": {"replicas": replicas}}
+        assert self._api.patch(f"{self._deployments}/{name}/scale", change).error is None
+
+    def settle(self) -> Cluster:
+        """Wait until each pod runs or cannot be scheduled, and return the household's objects.
+
+        The scheduler tries a pod again only after up to ten seconds. It tries a new pod at once, so
+        the waiting pods are replaced.
+        """
+        for pod in self._decided_pods():
+            if "nodeName" not in pod["spec"]:
+                self._api.call("DELETE", f"{self._pods}/{pod['metadata']['name']}")
+        self._decided_pods()
+        self._publish_peripherals()
+        return self._read()
+
+    def _decided_pods(self) -> list[Object]:
+        def look() -> tuple[list[Object], bool]:
+            replicas = {
+                item["metadata"]["name"]: item["spec"]["replicas"]
+                for item in self._items(self._deployments)
+            }
+            pods = self._items(self._pods)
+            names = sorted(pod["metadata"]["labels"]["app"] for pod in pods)
+            expected = sorted(name for name, count in replicas.items() for _ in range(count))
+            uids = {pod["metadata"]["uid"] for pod in pods}
+            is_released = all(
+                {user["uid"] for user in claim["status"].get("reservedFor", ())} <= uids
+                and ("reservedFor" in claim["status"]) == ("allocation" in claim["status"])
+                for claim in self._items(f"{self._own_dra}/resourceclaims")
+            )
+            return pods, names == expected and is_released and all(map(_is_decided, pods))
+
+        pods, _ = wait_until(look, str(self), accept=lambda found: found[1], seconds=_TIMEOUT)
+        return pods
+
+    def _read(self) -> Cluster:
+        def by_key(path: str, kind: str = "") -> dict[str, Object]:
+            return {key_of(item): item | {"kind": kind} for item in self._items(path)}
+
+        def own(path: str) -> dict[str, Object]:
+            names = (*self.nodes, *self.pads)
+            return {name: item for name, item in by_key(path).items() if name in names}
+
+        deployments = by_key(self._deployments, "Deployment").values()
+        return Cluster(
+            pods=by_key(self._pods, "Pod"),
+            workloads={Workload.of(item): item for item in deployments},
+            claims=by_key(f"{self._own_dra}/resourceclaims"),
+            templates=by_key(f"{self._own_dra}/resourceclaimtemplates"),
+            classes=by_key(f"{_DRA}/deviceclasses"),
+            slices=own(f"{_DRA}/resourceslices"),
+            peripherals=own(_PERIPHERALS),
+            nodes=own(NODES),
+        )
+
+    def _items(self, path: str) -> list[Object]:
+        return list(self._api.call("GET", path).body["items"])
+
+    def _pair(self) -> None:
+        dice = self.dice
+        name = "-".join(f"{byte:02x}" for byte in (*self._seed.to_bytes(5), len(self.pads)))
+        kind = dice.choice(["gamepad"] * 4 + ["remote"])
+        self.pads[name] = Pad(kind, dice.choice([self.nodes[0], *self.nodes]), dice.random() < 0.7)
+        head = {"apiVersion": f"{GROUP}/v1alpha1", "kind": "Peripheral"}
+        self._api.create(_PERIPHERALS, {**head, "metadata": {"name": name}, "spec": {}})
+
+    def _pass_a_day(self) -> None:
+        dice = self.dice
+        if dice.random() < 0.6:
+            self._pair()
+        for pad in self.pads.values():
+            pad.is_on ^= dice.random() < 0.3
+            if dice.random() < 0.15:
+                pad.is_on = False
+                pad.fault = dice.choice(["KeyMissing", "KeyMissing", "NotTrusted"])
+        self._publish_slices()
+
+    def _publish_slices(self) -> None:
+        """List the connected devices first, as the operator does."""
+        in_order = sorted(self.pads.items(), key=lambda entry: not entry[1].is_on)
+        for node in self.nodes:
+            listed = [_device(name, pad) for name, pad in in_order if pad.node == node]
+            found = resource_slice(GROUP, listed)
+            found["metadata"]["name"] = node
+            found["spec"]["nodeName"] = node
+            found["spec"]["pool"]["name"] = node
+            if self._api.patch(f"{_DRA}/resourceslices/{node}", found).error:
+                self._api.create(f"{_DRA}/resourceslices", found)
+
+    def _publish_peripherals(self) -> None:
+        claims = self._items(f"{self._own_dra}/resourceclaims")
+        for name, pad in self.pads.items():
+            own = [
+                claim
+                for claim in claims
+                if any(result["device"] == name for result in results(claim))
+            ]
+            users = (user for claim in own for user in claim["status"].get("reservedFor", ()))
+            status = {
+                "node": pad.node,
+                "inputs": [_input_class(pad)],
+                "inputKind": pad.kind,
+                "conditions": [
+                    _condition("Ready", not pad.fault, pad.fault or "Ready"),
+                    _condition("Connected", pad.is_on, "Connected" if pad.is_on else "Asleep"),
+                ],
+                "claims": [*map(key_of, own)],
+                "pods": [f"{self.name}/{user['name']}" for user in users],
+            }
+            path = f"{_PERIPHERALS}/{name}"
+            assert self._api.patch(f"{path}/status", {"status": status}).error is None
+            if pad.fault == "NotTrusted":
+                assert self._api.patch(path, {"spec": {"trusted": False}}).error is None
+
+    def _add_program(self, name: str) -> None:
+        dice = self.dice
+        wish = self.wishes[name] = dice.choice(_WISHES)
+        made = template(Workload(self.name, "deployment", name), self._requirements(wish))
+        _write_by_hand(made["spec"]["spec"]["devices"], wish)
+        field = "resourceClaimTemplateName"
+        if "standing" in wish:
+            field = "resourceClaimName"
+            made |= {"kind": "ResourceClaim", "spec": made["spec"]["spec"]}
+        self._api.create(f"{self._own_dra}/{made['kind'].lower()}s", made)
+        selector = {"house": self.name}
+        if dice.random() < 0.25:
+            selector[_HOSTNAME] = dice.choice(self.nodes)
+        pod = {
+            "containers": [
+                {"name": "main", "image": "x", "resources": {"claims": [{"name": "c"}]}}
+            ],
+            "resourceClaims": [{"name": "c", field: made["metadata"]["name"]}],
+            "nodeSelector": selector,
+            "tolerations": [{"operator": "Exists"}],
+        }
+        labels = {"app": name}
+        spec = {
+            "replicas": int(dice.random() < 0.8),
+            "strategy": {"type": "Recreate"},
+            "selector": {"matchLabels": labels},
+            "template": {"metadata": {"labels": labels}, "spec": pod},
+        }
+        self._api.create(self._deployments, {"metadata": {"name": name}, "spec": spec})
+
+    def _requirements(self, wish: str) -> Requirements:
+        count = {"named": 1, "two": 2}.get(wish.split()[0], 0)
+        chosen = self.dice.sample(sorted(self.pads), min(count, len(self.pads)))
+        named = [(Peripheral.parse({"metadata": {"name": name}}), False) for name in chosen]
+        players = int(wish[-1]) if wish[-1].isdigit() else 0
+        return Requirements(named, players, "kiosk" if "kiosk" in wish else "")
+
+
+def _write_by_hand(devices: Object, wish: str) -> None:
+    """Turn the request for any one gamepad into a request for all gamepads, or for exactly two."""
+    more: dict[str, Object] = {"all": {"allocationMode": "All"}, "exactly two": {"count": 2}}
+    if wish in more:
+        option = dict(devices["requests"][0]["firstAvailable"][-1])
+        del option["name"]
+        devices["requests"] = [{"name": "pad", "exactly": option | more[wish]}]
+
+
+def _is_decided(pod: Object) -> bool:
+    if "deletionTimestamp" in pod["metadata"]:
+        return False
+    messages = (condition.get("message", "") for condition in pod["status"].get("conditions", ()))
+    is_refused = "nodeName" not in pod["spec"] and any(
+        "cannot allocate" in text for text in messages
+    )
+    return bool(pod["status"]["phase"] == "Running" or is_refused)
+
+
+def _device(name: str, pad: Pad) -> Object:
+    taints = [DISCONNECTED] if not pad.is_on else []
+    if pad.fault:
+        taints.append(NO_INPUT_NODE)
+    more: dict[str, Any] = {_input_class(pad): True, "inputKind": pad.kind}
+    if pad.fault == "NotTrusted":
+        more["unavailable"] = "blocked"
+    return device(name, *taints, address=address_of(name), connected=pad.is_on, input=True, **more)
+
+
+def _input_class(pad: Pad) -> str:
+    return "joystick" if pad.kind == "gamepad" else "key"
+
+
+def _condition(name: str, holds: bool, reason: str) -> Object:
+    return {
+        "type": name,
+        "status": str(holds),
+        "reason": reason,
+        "message": reason,
+        "lastTransitionTime": "2026-01-01T00:00:00Z",
+    }

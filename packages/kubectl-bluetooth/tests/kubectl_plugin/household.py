@@ -1,0 +1,253 @@
+"""Builds the objects of a household from a few words, and plays kubectl for them.
+
+tests/deploy/test_forecast.py compares the forecast with the real scheduler.
+"""
+
+import json
+from dataclasses import dataclass, field, replace
+
+from kubectl_bluetooth.devices.claim_command import device_class
+from kubectl_bluetooth.kubectl import Kubectl
+from kubectl_bluetooth.shared.diagnosis.cluster import Cluster, Workload, key_of
+from kubectl_bluetooth.shared.diagnosis.forecast import forecast
+from kubectl_bluetooth.shared.diagnosis.programs import program_of
+from kubectl_bluetooth.shared.objects import Peripheral
+from kubectl_bluetooth.terminal import Terminal
+from kubectl_bluetooth.workloads.template import Requirements, template
+
+from .conftest import refused
+
+DRIVER = "bluetooth.liken.sh"
+NAMES = {
+    word: f"a0-00-00-00-00-0{number}"
+    for number, word in enumerate(("red", "blue", "green", "pink", "tv"))
+}
+GAME = Workload("games", "deployment", "game")
+
+
+def words(controllers):
+    return " ".join(controller.attributes["name"] for controller in controllers)
+
+
+@dataclass
+class App:
+    """A workload. `wish` has a number of players, the names of pads, or "kiosk"."""
+
+    wish: str = "1"
+    # The pads of its pod, in the order of the players. Without any, its pod waits.
+    has: str = ""
+    replicas: int = 1
+    kind: str = "Deployment"
+    pod: dict = field(default_factory=dict)
+    spec: dict = field(default_factory=dict)
+    metadata: dict = field(default_factory=dict)
+    # Further members of its claim's `devices`.
+    claim: dict = field(default_factory=dict)
+    can_exchange: bool = False
+    # "ending" while its pod ends, and then "ended" until its claim is released.
+    phase: str = ""
+
+
+def stopped(wish="1", **more):
+    return App(wish, replicas=0, **more)
+
+
+def household(pads, nodes=None, **apps):
+    """`pads` lists pads such as "red blue:off green:attic:refused", in the order of the slice."""
+    cluster = Cluster(classes={"bluetooth-input": device_class()}, nodes=nodes or {})
+    for text in pads.split():
+        _add_pad(cluster, *text.split(":"))
+    for name, app in apps.items():
+        _add_app(cluster, name, app)
+    return replace(cluster)
+
+
+def forecast_of(cluster, name="game"):
+    (workload,) = (found for found in cluster.workloads if found.name == name)
+    return forecast(cluster, program_of(cluster, workload))
+
+
+def as_the_page_sees(cluster, fixed=()):
+    known = [*cluster.peripherals.values()], [*cluster.templates.values()], cluster.workloads
+    return Cluster.partial(*known, [*cluster.claims.values()], fixed)
+
+
+def _add_pad(cluster, word, *marks):
+    name = NAMES[word]
+    node = "attic" if "attic" in marks else "den"
+    is_on = not {"off", "refused"} & set(marks)
+    kind, inputs = ("remote", "key") if word == "tv" else ("gamepad", "joystick")
+    attributes = {
+        "name": word, "address": name.upper().replace("-", ":"), "connected": is_on, "input": True,
+        "inputKind": kind, inputs: True, "commonLayout": "odd" not in marks, "modalias": f"v{word}d1",
+    }  # fmt: skip
+    taints = [{"key": f"{DRIVER}/no-input-node", "effect": "NoSchedule"}] * ("tainted" in marks)
+    typed = {key: {"value": value} for key, value in attributes.items()}
+    listed = cluster.slices.setdefault(node, {"spec": {"nodeName": node, "devices": []}})
+    listed["spec"]["devices"].append({"name": name, "attributes": typed, "taints": taints})
+    ready = ("False", "KeyMissing") if "refused" in marks else ("True", "Ready")
+    conditions = [
+        {"type": "Ready", "status": ready[0], "reason": ready[1], "message": "Pair it again."},
+        {"type": "Connected", "status": str(is_on), "reason": "Connected" if is_on else "Asleep"},
+    ]
+    cluster.peripherals[name] = {
+        "metadata": {"name": name} | ({"deletionTimestamp": "now"} if "unpairing" in marks else {}),
+        "spec": {"alias": word, "sharedWithNode": "shared" in marks},
+        "status": {"node": node, "inputs": [inputs], "inputKind": kind, "conditions": conditions},
+    }
+
+
+def _add_app(cluster, name, app):
+    workload = Workload("games", app.kind.lower(), name)
+    parts = app.wish.split()
+    named = [
+        (Peripheral.parse({"metadata": {"name": NAMES[word]}, "spec": {"alias": word}}), True)
+        for word in parts
+        if word in NAMES
+    ]
+    players = sum(int(word) for word in parts if word.isdigit())
+    preset = "kiosk" if "kiosk" in parts else ""
+    wish = Requirements(named, players, preset, by_pairing=True, by_switching_on=app.can_exchange)
+    made = template(workload, wish)
+    made["spec"]["spec"]["devices"] |= app.claim
+    cluster.templates[key_of(made)] = made
+    spec = {
+        "containers": [{"name": name, "resources": {"claims": [{"name": "bluetooth"}]}}],
+        "resourceClaims": [
+            {"name": "bluetooth", "resourceClaimTemplateName": made["metadata"]["name"]}
+        ],
+        **app.pod,
+    }
+    if workload.use:
+        own = {"replicas": app.replicas, "strategy": {"type": "Recreate"}, **app.spec}
+        metadata = {"name": name, "namespace": "games", "generation": 1, **app.metadata}
+        item = {"kind": app.kind, "metadata": metadata, "spec": {**own, "template": {"spec": spec}}}
+        cluster.workloads[workload] = item
+    if app.replicas or app.phase:
+        _add_pod(cluster, workload, app, spec, made)
+
+
+def _add_pod(cluster, workload, app, spec, made):
+    name = f"{workload.name}-5d9f7c8b64-x7k2p"
+    key = f"games/{name}"
+    owner = {"kind": app.kind, "name": workload.name, "controller": True}
+    metadata = {"name": name, "namespace": "games", "uid": name}
+    status = {"resourceClaimStatuses": [{"name": "bluetooth", "resourceClaimName": name}]}
+    pod = {
+        "kind": "Pod",
+        "metadata": metadata | {"ownerReferences": [owner]},
+        "spec": spec,
+        "status": status | {"phase": "Pending"},
+    }
+    claim = {
+        "metadata": metadata | {"ownerReferences": [{"name": name}]},
+        "spec": made["spec"]["spec"],
+        "status": {},
+    }
+    results = []
+    for player, word in enumerate(app.has.split(), 1):
+        results.append({"driver": DRIVER, "device": NAMES[word], "request": "pad"})
+        known = cluster.peripherals[NAMES[word]]["status"]
+        known |= {"claims": [key], "pods": [key], "player": player}
+        pod["spec"] = spec | {"nodeName": known["node"]}
+        running = [{"name": workload.name, "state": {"running": {}}}]
+        pod["status"] |= {"phase": "Running", "containerStatuses": running}
+        reserved = [{"resource": "pods", "name": name}]
+        claim["status"] = {"allocation": {"devices": {"results": results}}, "reservedFor": reserved}
+    if app.phase:
+        pod["metadata"]["deletionTimestamp"] = "now"
+    if app.phase != "ended":
+        cluster.pods[key] = pod
+    cluster.claims[key] = claim
+
+
+class Home(Kubectl):
+    """A kubectl for a household. A stopped program needs two further looks to release its pads."""
+
+    def __init__(self, pads, nodes=None, **apps):
+        super().__init__()
+        self.pads, self.nodes = pads, nodes
+        self.apps = {name: replace(app) for name, app in apps.items()}
+        #: What was changed, such as "stop kodi". A start names the pads that were not free yet.
+        self.changes = []
+        #: The names of the workloads that the user may not change, and of those with an autoscaler.
+        self.forbidden, self.autoscaled = (), ()
+        #: The names of the workloads that a tool starts again at once.
+        self.revived = ()
+
+    def without_namespace(self):
+        return self
+
+    def with_namespace(self, name):
+        return self
+
+    def look(self):
+        return household(self.pads, self.nodes, **self.apps)
+
+    def read(self, *_):
+        found = self.look()
+        for app in self.apps.values():
+            if app.phase == "ended":
+                app.has = ""
+            app.phase = {"ending": "ended", "ended": ""}.get(app.phase, app.phase)
+        return found
+
+    def run(self, *arguments, stdin=""):
+        match arguments:
+            case ("get", "deployments.apps", name, *_):
+                return json.dumps(self.look().workloads[GAME._replace(name=name)])
+            case ("get", "horizontalpodautoscalers.autoscaling", *_):
+                targets = ({"kind": "Deployment", "name": name} for name in self.autoscaled)
+                items = [
+                    {"metadata": {"name": "auto"}, "spec": {"scaleTargetRef": target}}
+                    for target in targets
+                ]
+                return json.dumps({"items": items})
+            case ("get", "resourceslices.resource.k8s.io", *_):
+                return json.dumps({"items": []})
+            case ("scale" | "patch" as verb, name, option, *more):
+                self._change(verb, name.partition("/")[2], option.partition("=")[2], more)
+            case ("rollout", "restart", name):
+                self.changes.append(f"restart {name.partition('/')[2]}{self._unreleased()}")
+            case _:
+                raise AssertionError(f"no answer for: kubectl {arguments}")
+        return ""
+
+    def _change(self, verb, name, value, more):
+        if name in self.forbidden:
+            raise refused("Forbidden")
+        app = self.apps[name]
+        if "--dry-run=server" in more:
+            return
+        if verb == "patch":
+            (number,) = json.loads(value)["metadata"]["annotations"].values()
+            self.changes.append(f"record {name} {number}")
+        elif value == "0":
+            self.changes.append(f"stop {name}")
+            if name not in self.revived:
+                app.replicas, app.phase = 0, "ending"
+        else:
+            self.changes.append(f"start {name} {value}{self._unreleased()}")
+            app.replicas = int(value)
+
+    def _unreleased(self):
+        early = [name for name, app in self.apps.items() if app.phase and app.has]
+        early += (name for name, app in self.apps.items() if app.phase == "ending" and not app.has)
+        return f" before the end of {early}" if early else ""
+
+
+class Person(Terminal):
+    """A user at a terminal who gives these answers, or a script if `answers` is None."""
+
+    def __init__(self, answers=None):
+        super().__init__()
+        self._answers = answers and iter(answers)
+        self.questions = []
+
+    @property
+    def interactive(self):
+        return self._answers is not None
+
+    def ask(self, question):
+        self.questions.append(question)
+        return next(self._answers)

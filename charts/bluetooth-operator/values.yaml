@@ -78,7 +78,7 @@ web:
   # or the word all. By default the page shows no radio.
   radios: []
   # What the household may do besides pairing, renaming and switching off controllers: a list with
-  # any of block, unpair and restart.
+  # any of block, unpair, restart and play.
   allow: []
   # The URL at which a phone reaches the page, such as https://pads.home.example. If it is empty,
   # the host of the Ingress is used.

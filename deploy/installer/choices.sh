@@ -29,7 +29,7 @@ namespace.name bluetooth $DNS_LABEL
 web.expose https https|http|none
 web.port 30443 [1-9][0-9]{0,4}
 web.radios 04-4a-69-66-92-27 $RADIO(,$RADIO)*
-web.allow block,unpair (block|unpair|restart)(,(block|unpair|restart))*
+web.allow block,unpair (block|unpair|restart|play)(,(block|unpair|restart|play))*
 web.household default $DNS_LABEL
 web.url https://pads.home.example [Hh][Tt][Tt][Pp][Ss]?://$URL_CHARACTER+(/$URL_CHARACTER*)*
 web.ingress.host pads.home.example $DNS_NAME

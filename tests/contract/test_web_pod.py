@@ -34,7 +34,11 @@ OWN = ("-n", "bluetooth-web")
 
 @pytest.fixture(scope="module")
 def url(node_in_guest, adapter, tmp_path_factory):
-    node = node_in_guest
+    yield from page_with("unpair,restart", node_in_guest, adapter, tmp_path_factory)
+
+
+def page_with(allowed, node, adapter, tmp_path_factory):
+    """Install the page with these words in `web.allow`, and yield its address."""
     server = urlsplit(json.loads(node.kubeconfig.read_text())["clusters"][0]["cluster"]["server"])
     # What kube-proxy and a network plugin do for a pod without the host's network.
     for rule in (
@@ -43,9 +47,7 @@ def url(node_in_guest, adapter, tmp_path_factory):
     ):
         subprocess.run(["iptables", "-t", "nat", "-A", *rule.split()], check=True)
     objects = tmp_path_factory.mktemp("web") / "web.yaml"
-    objects.write_text(
-        web.component(node.kubectl, RADIOS=adapter, ALLOW="unpair,restart", EXPOSE="https")
-    )
+    objects.write_text(web.component(node.kubectl, RADIOS=adapter, ALLOW=allowed, EXPOSE="https"))
     node.kubectl("apply", "--server-side", "-f", str(objects), timeout=120)
     node.kubectl("rollout", "status", "deployment", *OWN, "--timeout=300s", timeout=310)
     yield f"https://{node.kubectl('get', 'pods', *OWN, '-o=jsonpath={.items[0].status.podIP}')}:8080"

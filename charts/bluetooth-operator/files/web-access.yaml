@@ -257,6 +257,46 @@ spec:
   policyName: web-restarts.bluetooth.liken.sh
   validationActions: [Deny]
 ---
+# Whoever may scale a workload can start any number of pods. This leaves stopping and starting one.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: web-plays.bluetooth.liken.sh
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        operations: [UPDATE]
+        resources: [deployments/scale, statefulsets/scale]
+        scope: "*"
+  matchConditions:
+    - name: is-the-page
+      expression: request.userInfo.username == 'system:serviceaccount:bluetooth-web:bluetooth-web-restarts'
+  variables:
+    # `kubectl bluetooth use` reads the first variable.
+    - name: allowed
+      expression: >-
+        '$(WEB_ALLOW)'.replace(' ', ',').split(',')
+  validations:
+    - expression: "'play' in variables.allowed"
+      message: the administrator has not allowed the page to stop and start programs
+    - expression: >-
+        dyn(object).?spec.?replicas.orValue(0) <= 1 && dyn(oldObject).?spec.?replicas.orValue(0) <= 1
+      message: the page may only stop and start a program with one replica
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: web-plays.bluetooth.liken.sh
+spec:
+  policyName: web-plays.bluetooth.liken.sh
+  validationActions: [Deny]
+---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -17,7 +17,7 @@ data:
   HOUSEHOLD: default
   # Names from "kubectl get adapters" with commas between them, or "all".
   RADIOS: ""
-  # Any of "block", "unpair" and "restart", with commas between them.
+  # Any of "block", "unpair", "restart" and "play", with commas between them.
   ALLOW: ""
   # Where a phone reaches the page.
   URL: ""

@@ -124,12 +124,14 @@ def _cluster_objects() -> list[Object]:
         version = "admissionregistration.k8s.io/v1"
         return {"apiVersion": version, "kind": kind, "metadata": metadata, "spec": spec}
 
-    allowed = [{"name": "allowed", "expression": "['restart']"}]
+    allowed = [{"name": "allowed", "expression": "['restart', 'play']"}]
     return [
         {**api_objects()["Peripheral"], "status": {"inputs": ["joystick"]}},
         {"kind": "DeviceClass", "metadata": {"name": "bluetooth-input"}, "spec": {}},
         admission("ValidatingAdmissionPolicy", "web-restarts", variables=allowed),
         admission("ValidatingAdmissionPolicyBinding", "web-restarts", validationActions=["Deny"]),
+        admission("ValidatingAdmissionPolicy", "web-plays", variables=allowed),
+        admission("ValidatingAdmissionPolicyBinding", "web-plays", validationActions=["Deny"]),
         admission("MutatingAdmissionPolicyBinding", "claim"),
     ]
 

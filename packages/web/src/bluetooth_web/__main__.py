@@ -64,7 +64,7 @@ def parser() -> argparse.ArgumentParser:
         "--allow",
         type=actions,
         default=variable("ALLOW", ""),
-        metavar="block,unpair,restart",
+        metavar="block,unpair,restart,play",
         help=text,
     )
     text = (

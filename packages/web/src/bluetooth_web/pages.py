@@ -15,7 +15,7 @@ from aiohttp import web
 from jinja2 import Environment, PackageLoader, StrictUndefined
 
 from .cluster import OWN, Cluster
-from .restart_offers import next_steps
+from .offers import play_offer, restart_offer, restart_offers
 from .views import Controller, Pairing, Radio, taken_by_others
 
 CLUSTER = web.AppKey("cluster", Cluster)
@@ -58,12 +58,12 @@ def household(cluster: Cluster, mark: str) -> dict[str, Any]:
     requests = cluster.requests.items.values()
     # On a request that release 0.2.0 created, the label is empty. Every login sees such a request.
     own = (item for item in requests if item["metadata"]["labels"][OWN] in (mark, ""))
-    pairings = (Pairing.of(item, now, taken_by_others(item, requests)) for item in own)
+    shown = [controller for controller in controllers if has_radio(controller.radio)]
+    aliases = {controller.address: controller.alias for controller in shown}
+    pairings = (Pairing.of(item, now, taken_by_others(item, requests), aliases) for item in own)
     return {
         "radios": {radio.name: radio for radio in radios if has_radio(radio.name)},
-        "controllers": {
-            controller.name: controller for controller in controllers if has_radio(controller.radio)
-        },
+        "controllers": {controller.name: controller for controller in shown},
         "pairings": {pairing.name: pairing for pairing in pairings if has_radio(pairing.radio)},
         "allowed": cluster.settings.allowed,
         "cluster_answers": cluster.answers,
@@ -95,5 +95,7 @@ def live_parts(name: str, values: Values) -> dict[str, str]:
     return parts
 
 
-_TEMPLATES.globals["next_steps"] = next_steps
+_TEMPLATES.globals.update(
+    play_offer=play_offer, restart_offer=restart_offer, restart_offers=restart_offers
+)
 _TEMPLATES.globals["ui"] = _TEMPLATES.get_template("parts.html").module

@@ -1,37 +1,49 @@
-"""Reads and restarts the workloads that `kubectl bluetooth use` has given controllers to.
+"""Reads and changes the workloads that `kubectl bluetooth use` has given controllers to.
 
 The page calls such a workload a program. It may list the ResourceClaimTemplates of all programs. It
-can read and restart a workload only if `use` has granted it that right.
+can read, restart, stop or start a workload only if `use` has granted it that right.
 """
 
 from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from functools import cached_property
 
 from aiohttp import web
-from draplugin.kube import RESOURCECLAIMTEMPLATES, ApiError, Forbidden, NotFound, Object, Resource
-from kubectl_bluetooth.shared.diagnosis import predictions
+from draplugin.kube import (
+    RESOURCECLAIMS,
+    RESOURCECLAIMTEMPLATES,
+    ApiError,
+    Forbidden,
+    NotFound,
+    Object,
+    Resource,
+)
 from kubectl_bluetooth.shared.diagnosis import programs as shared
-from kubectl_bluetooth.shared.diagnosis.checks import Step, diagnose
+from kubectl_bluetooth.shared.diagnosis.checks import Diagnosis, Step, diagnose
 from kubectl_bluetooth.shared.diagnosis.cluster import Cluster as Objects
-from kubectl_bluetooth.shared.diagnosis.cluster import Workload
+from kubectl_bluetooth.shared.diagnosis.cluster import Workload, annotations_of
+from kubectl_bluetooth.shared.diagnosis.managers import owner_of
 from kubectl_bluetooth.shared.diagnosis.rename_warning import broken_by_rename
 from kubectl_bluetooth.shared.diagnosis.selection import Selection
+from kubectl_bluetooth.shared.diagnosis.shortage import wants
 from kubectl_bluetooth.shared.workloads import LABEL, RESTARTER
 
 from .cluster import Cluster
+from .service_account_check import is_allowed
 from .views import Controller
 
 _KINDS = {
     "deployment": Resource("apps", "v1", "deployments", "Deployment", namespaced=True),
     "statefulset": Resource("apps", "v1", "statefulsets", "StatefulSet", namespaced=True),
 }
+# The subresource that each word of the setting `allowed` lets the page patch.
+_SUBRESOURCES = {"restart": "", "play": "scale"}
 _RESTARTED = "kubectl.kubernetes.io/restartedAt"  # what `kubectl rollout restart` sets
 _READ_EVERY = 2.0  # seconds
 _DOUBLE_TAP = 10.0  # seconds
@@ -61,6 +73,8 @@ class Program:
     known: shared.Program
     # The page's current time, in seconds since the epoch.
     now: float
+    # The words "restart" and "play", if `use` has granted the page these rights for the workload.
+    rights: Collection[str] = ()
 
     @property
     def workload(self) -> Workload:
@@ -74,16 +88,18 @@ class Program:
 
     @property
     def key(self) -> str:
-        """The identifier of the workload in the page's URLs: namespace.kind.name.
-
-        It is unambiguous, because a namespace cannot contain a dot.
-        """
-        return ".".join(self.workload)
+        """The identifier of the workload in the page's URLs."""
+        return key_of(self.workload)
 
     @property
     def may_restart(self) -> bool:
         """Whether the page has the right to restart the workload, and a restart would work."""
-        return predictions.can_restart(self.known)
+        return "restart" in self.rights and self.known.can_restart
+
+    @property
+    def may_play(self) -> bool:
+        """Whether the page may stop and start the workload."""
+        return self.objects.can_stop(self.workload)
 
     @property
     def has_just_restarted(self) -> bool:
@@ -94,13 +110,23 @@ class Program:
         return 0 <= self.now - _restarted_at(self.known.item or {}) < _DOUBLE_TAP
 
     @cached_property
+    def _diagnosis(self) -> Diagnosis | None:
+        return diagnose(self.objects, self.known)
+
+    @property
     def failed_step(self) -> Step | None:
         """The first unmet condition for the workload to receive its controllers, or None.
 
         Examples are that a controller matches the workload's claim, and that its container runs.
         """
-        diagnosis = diagnose(self.objects, self.known)
-        return diagnosis.step if diagnosis else Step.REQUEST
+        return self._diagnosis.step if self._diagnosis else Step.REQUEST
+
+    @property
+    def is_ready(self) -> bool:
+        """Whether the workload's pod is ready, and has controllers."""
+        can_play = self._diagnosis is not None and self._diagnosis.can_play
+        is_served = bool(shared.allocated_to(self.objects, self.known))
+        return can_play and is_served and self.known.replicas > 0
 
     @property
     def is_starting(self) -> bool:
@@ -122,22 +148,11 @@ class Program:
         """
         return self.has(controller) or (controller.is_free and self.failed_step is Step.MATCH)
 
-    def wants(self, controller: Controller) -> bool:
-        """Return whether the workload's ResourceClaim could be allocated this controller.
-
-        This is a prediction from the claim's selectors. The scheduler makes the actual decision.
-        """
-        device = predictions.controller_of(self.objects, controller.name)
-        return device is not None and predictions.wants(self.objects, self.known, device)
-
-    def has_room_for(self, controller: Controller) -> bool:
-        """Return whether the running workload would get this unclaimed controller after a restart.
-
-        The workload must already use a controller on the same node, and its claim must match this
-        controller and allow more controllers than are connected.
-        """
-        device = predictions.controller_of(self.objects, controller.name)
-        return device is not None and self.known in predictions.with_room_for(self.objects, device)
+    def could_use(self, controller: Controller) -> bool:
+        """Return whether the workload has a controller, or has a claim that matches it."""
+        device = self.objects.controller(controller.name)
+        is_wanted = device is not None and wants(self.objects, self.known, device)
+        return is_wanted or self.has(controller)
 
     def has(self, controller: Controller) -> bool:
         """Return whether a pod of the workload is using the controller."""
@@ -157,8 +172,36 @@ def _restarted_at(item: Object) -> float:
     return 0
 
 
+def key_of(workload: Workload) -> str:
+    """Return the identifier of a workload in the page's URLs: namespace.kind.name.
+
+    It is unambiguous, because a namespace cannot contain a dot.
+    """
+    return ".".join(workload)
+
+
+@dataclass(frozen=True)
+class _Reading:
+    """What the page has read about the programs at one time."""
+
+    templates: Sequence[Object] = ()
+    workloads: Mapping[Workload, Object] = field(default_factory=dict)
+    rights: Mapping[Workload, Collection[str]] = field(default_factory=dict)
+    # The claims in the namespaces of the workloads with the right "play".
+    claims: Sequence[Object] = ()
+
+    def may_play(self, workload: Workload) -> bool:
+        """Return whether the page can stop a workload, and can later start it as it was.
+
+        The admission policy allows only one replica, and an owner would undo the change.
+        """
+        item = self.workloads[workload]
+        is_single = item["spec"]["replicas"] <= 1 and shared.REPLICAS not in annotations_of(item)
+        return "play" in self.rights[workload] and is_single and not owner_of(item)
+
+
 class Programs:
-    """Reads, caches and restarts the workloads that `kubectl bluetooth use` has set up.
+    """Reads, caches and changes the workloads that `kubectl bluetooth use` has set up.
 
     The workloads are polled, and only while a page shows them. The page's RBAC rights name single
     workloads, which does not allow one watch for all of them.
@@ -167,11 +210,9 @@ class Programs:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._api = cluster.api.impersonating(RESTARTER)
-        self._templates: Sequence[Object] = ()
-        self._workloads: Mapping[Workload, Object] = {}
+        self._last = _Reading()
         self._read_at = 0.0
         self._reading = asyncio.Lock()
-        self.restarting = asyncio.Lock()
 
     async def read(self, *, is_fresh: bool = False) -> Mapping[str, Program]:
         """Return the workloads that `kubectl bluetooth use` has set up, by namespace.kind.name.
@@ -185,34 +226,49 @@ class Programs:
             is_old = not 0 <= cluster.clock() - self._read_at < _READ_EVERY
             if is_fresh or (is_old and cluster.answers):
                 try:
-                    await self._refresh()
+                    self._last = await self._fetch()
                 except ApiError as error:
                     if is_fresh:
                         raise
                     _log.warning("the programs cannot be read: %s", error)
                 finally:
                     self._read_at = cluster.clock()
-        peripherals = list(cluster.peripherals.items.values())
-        objects = Objects.partial(peripherals, self._templates, self._workloads)
-        found = (Program(objects, known, cluster.clock()) for known in shared.programs(objects))
+        objects = self.objects()
+        found = (
+            Program(objects, known, cluster.clock(), self._last.rights.get(known.workload, ()))
+            for known in shared.programs(objects)
+        )
         return {program.key: program for program in found if program.known.templates}
 
-    async def restart(self, program: Program) -> None:
+    def objects(self) -> Objects:
+        """Return the part of the cluster that the page knows, without reading anything."""
+        last = self._last
+        peripherals = list(self._cluster.peripherals.items.values())
+        fixed = [workload for workload in last.workloads if not last.may_play(workload)]
+        return Objects.partial(peripherals, last.templates, last.workloads, last.claims, fixed)
+
+    async def restart(self, workload: Workload) -> None:
         """Restart a workload as `kubectl rollout restart` does. Raises ApiError."""
         now = datetime.fromtimestamp(self._cluster.clock(), UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
         patch = {"spec": {"template": {"metadata": {"annotations": {_RESTARTED: now}}}}}
-        namespace, kind, name = program.workload
+        namespace, kind, name = workload
         await self._api.patch(_KINDS[kind], name, patch, namespace)
         await self.read(is_fresh=True)
 
-    async def _refresh(self) -> None:
-        """Reload the cache of the ResourceClaimTemplates that `kubectl bluetooth use` has created.
+    async def scale(self, workload: Workload, replicas: int) -> None:
+        """Set the number of replicas of a workload. Raises ApiError."""
+        namespace, kind, name = workload
+        patch = {"spec": {"replicas": replicas}}
+        await self._api.patch(_KINDS[kind], name, patch, namespace, subresource="scale")
+        await self.read(is_fresh=True)
 
-        If the page may restart workloads, their Deployments and StatefulSets are read as well.
-        """
+    async def _fetch(self) -> _Reading:
+        """Read the ResourceClaimTemplates of `use`, and what the page's rights let it read."""
         listed = await self._cluster.api.list(RESOURCECLAIMTEMPLATES, label_selector=LABEL)
         templates = [item for item in listed if _names_a_workload(item)]
+        words = sorted(_SUBRESOURCES.keys() & self._cluster.settings.allowed)
         workloads: dict[Workload, Object] = {}
+        rights: dict[Workload, list[str]] = {}
         deleted: set[Workload] = set()
 
         async def get(workload: Workload) -> None:
@@ -223,11 +279,28 @@ class Programs:
                 deleted.add(workload)
             except Forbidden:
                 pass  # `use` has not granted access, so only the workload's template is known
+            else:
+                rights[workload] = [word for word in words if await self._may(word, workload)]
 
-        if "restart" in self._cluster.settings.allowed:
+        if words:
             await asyncio.gather(*map(get, {*map(Workload.of_template, templates)}))
-        self._templates = [item for item in templates if Workload.of_template(item) not in deleted]
-        self._workloads = workloads
+        claims: list[Object] = []
+        for namespace in {found.namespace for found in rights if "play" in rights[found]}:
+            claims += await self._api.list(RESOURCECLAIMS, namespace)
+        existing = [item for item in templates if Workload.of_template(item) not in deleted]
+        return _Reading(existing, workloads, rights, claims)
+
+    async def _may(self, word: str, workload: Workload) -> bool:
+        """Ask the API server whether the page has the right "restart" or "play" for a workload."""
+        return await is_allowed(
+            self._api,
+            verb="patch",
+            group="apps",
+            resource=_KINDS[workload.kind].plural,
+            subresource=_SUBRESOURCES[word],
+            namespace=workload.namespace,
+            name=workload.name,
+        )
 
 
 def _names_a_workload(template: Object) -> bool:

@@ -17,6 +17,7 @@ from .programs import PROGRAMS, Programs
 from .rate_limits import add_limits
 from .routes import routes
 from .settings import Settings
+from .turns import TURNS, Turns
 
 
 def application(cluster: Cluster) -> web.Application:
@@ -24,6 +25,8 @@ def application(cluster: Cluster) -> web.Application:
     app = web.Application(middlewares=[guard], client_max_size=MAX_BODY)
     app[CLUSTER] = cluster
     app[PROGRAMS] = Programs(cluster)
+    app[TURNS] = Turns(cluster, app[PROGRAMS])
+    app.cleanup_ctx.append(app[TURNS].running)
     add_limits(app)
     app[STREAMS] = {}
     app.add_routes(routes)

@@ -62,11 +62,15 @@ async def _may_every_pod_read(api: Api) -> bool:
 async def _may_read(api: Api, namespace: str) -> bool:
     """Return whether the page's account may get, list or watch the Secrets of a namespace."""
     for verb in ("get", "list", "watch"):
-        attributes = {"namespace": namespace, "verb": verb, "resource": "secrets"}
-        body = {"spec": {"resourceAttributes": attributes}}
-        if (await _review(api, _SELF_ACCESS_REVIEW, body))["allowed"]:
+        if await is_allowed(api, namespace=namespace, verb=verb, resource="secrets"):
             return True
     return False
+
+
+async def is_allowed(api: Api, **attributes: str) -> bool:
+    """Ask the API server whether the account of `api` may make a request. Raises ApiError."""
+    body = {"spec": {"resourceAttributes": attributes}}
+    return bool((await _review(api, _SELF_ACCESS_REVIEW, body))["allowed"])
 
 
 async def _review(api: Api, review: Resource, body: Object) -> Object:

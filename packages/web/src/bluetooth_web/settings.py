@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 ALL_RADIOS = "*"
-ACTIONS = ("block", "unpair", "restart")
+ACTIONS = ("block", "unpair", "restart", "play")
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import time
 from collections import Counter
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
 from datetime import datetime
 
@@ -197,19 +197,21 @@ class DiscoveredDevice:
     is_controller: bool = False
     # Whether another PairingRequest of the page has chosen the device.
     is_taken: bool = False
+    # The name that the device reports. `label` differs if the household has named the device.
+    own_name: str = ""
 
     @classmethod
-    def of(cls, seen: SeenDevice, taken: Collection[str] = ()) -> DiscoveredDevice:
+    def of(cls, seen: SeenDevice, taken: Collection[str] = (), alias: str = "") -> DiscoveredDevice:
         """Return the values to show for one device in `status.seen` of a PairingRequest.
 
         `taken` contains the addresses of the devices that other requests have chosen.
         """
         picture = next((name for word, name in _KINDS.items() if word in seen.kind), "other")
-        label = seen.name or "A device without a name"
+        label = alias or seen.name or "A device without a name"
         kind = seen.kind.replace("-", " ")
         is_controller = picture not in ("other", "speaker") or seen.kind.startswith(_OTHER_INPUT)
         marks = bool(seen.used_on), is_controller, seen.address in taken
-        return cls(seen.address, label, kind, picture, seen.signal, *marks)
+        return cls(seen.address, label, kind, picture, seen.signal, *marks, seen.name)
 
 
 @dataclass(frozen=True)
@@ -233,6 +235,8 @@ class Pairing:
     seconds: int | None
     peripheral: str
     likely_cause: str = ""
+    # The name that the chosen device reports, or before the choice the names of all devices.
+    own_names: tuple[str, ...] = ()
 
     @property
     def has_ended(self) -> bool:
@@ -240,13 +244,24 @@ class Pairing:
         return self.step in ("paired", "failed")
 
     @classmethod
-    def of(cls, item: Object, now: float, taken: Collection[str] = ()) -> Pairing:
+    def of(
+        cls,
+        item: Object,
+        now: float,
+        taken: Collection[str] = (),
+        aliases: Mapping[str, str] | None = None,
+    ) -> Pairing:
         """Convert a PairingRequest into the screen, devices and passkey that the web page shows.
 
-        `taken` contains the addresses of the devices that other requests have chosen.
+        `taken` contains the addresses of the devices that other requests have chosen. `aliases`
+        maps the addresses of paired devices to the names that the household has given them.
         """
         known = Request.parse(item)
-        seen = tuple(DiscoveredDevice.of(device, taken) for device in known.seen)
+        seen = tuple(
+            DiscoveredDevice.of(device, taken, (aliases or {}).get(device.address, ""))
+            for device in known.seen
+        )
+        concerned = [device for device in seen if known.device in ("", device.address)]
         closes = known.closes_at
         seconds = max(0, round(_seconds(closes) - now)) if closes else None
         return cls(
@@ -263,6 +278,7 @@ class Pairing:
             seconds=seconds,
             peripheral=known.peripheral,
             likely_cause=known.likely_cause,
+            own_names=tuple(device.own_name for device in concerned),
         )
 
 

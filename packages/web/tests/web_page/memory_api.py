@@ -39,6 +39,8 @@ class MemoryApi:
         self.error = None
         #: The watches tell nothing, as after a router has forgotten their connections.
         self.is_behind = False
+        #: The subresources of all workloads that the page may patch. "" is the workload itself.
+        self.may_patch = {""}
         self._watches = []
 
     def put(self, resource, item):
@@ -99,6 +101,9 @@ class MemoryApi:
 
     async def create(self, resource, body):
         await self._call()
+        if resource.kind == "SelfSubjectAccessReview":
+            asked = body["spec"]["resourceAttributes"]["subresource"]
+            return {"status": {"allowed": asked in self.may_patch}}
         self.writes.append(("create", resource.kind, body["metadata"]["name"]))
         return self.put(resource, body)
 
@@ -110,9 +115,9 @@ class MemoryApi:
         self.writes.append(("replace", resource.kind, metadata["name"]))
         return self.put(resource, body)
 
-    async def patch(self, resource, name, patch, namespace=None):
+    async def patch(self, resource, name, patch, namespace=None, *, subresource=None):
         old = await self.get(resource, name, namespace)
-        self.writes.append(("patch", resource.kind, name))
+        self.writes.append((subresource or "patch", resource.kind, name))
         return self.put(resource, _merged(old, patch))
 
     async def delete(self, resource, name, namespace=None):

@@ -12,6 +12,7 @@ from ..middleware import login_of
 from ..open_page_updates import stream
 from ..pages import CLUSTER, Refusal, household, live_parts, page
 from ..programs import PROGRAMS
+from ..turns import TURNS
 
 routes = web.RouteTableDef()
 routes.static("/static", Path(__file__).parent.with_name("static"), name="public-files")
@@ -81,7 +82,8 @@ async def show(
 
     async def values() -> dict[str, Any]:
         programs = await request.app[PROGRAMS].read() if with_programs else {}
-        return {**visible(request), **request.match_info, "programs": programs}
+        about_programs = {"programs": programs, "attempts": request.app[TURNS].attempts}
+        return {**visible(request), **request.match_info, **about_programs}
 
     async def parts() -> dict[str, str]:
         return live_parts(template, await values())

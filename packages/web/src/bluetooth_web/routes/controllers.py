@@ -29,7 +29,8 @@ def _action(request: web.Request) -> str:
 
 @routes.get("/")
 async def _controllers(request: web.Request) -> web.StreamResponse:
-    return await show(request, "controllers")
+    may_play = "play" in request.app[CLUSTER].settings.allowed
+    return await show(request, "controllers", with_programs=may_play)
 
 
 @routes.get("/controllers/{name}")
@@ -77,7 +78,10 @@ async def _question(request: web.Request) -> web.StreamResponse:
 
 @routes.post("/controllers/{name}/{action:block|unblock|unpair}")
 async def _act(request: web.Request) -> web.Response:
-    """Block, unblock or unpair a controller, and redirect to the start page."""
+    """Block, unblock or unpair a controller, and redirect to the start page.
+
+    If an unpairing waits for a program, the browser goes to the page that offers the restart.
+    """
     cluster = request.app[CLUSTER]
     name = named(request, "controllers").name
     if (action := _action(request)) != "unpair":
@@ -86,7 +90,8 @@ async def _act(request: web.Request) -> web.Response:
     before = cluster.peripherals.items[name]
     await cluster.api.delete(PERIPHERALS, name)
     await cluster.until(lambda: cluster.peripherals.items.get(name) is not before)
-    return go("/")
+    is_waiting = name in cluster.peripherals.items and Peripheral.parse(before).claims
+    return go(f"/controllers/{name}" if is_waiting else "/")
 
 
 @routes.post("/controllers/{name}/switch-off")

@@ -1,46 +1,106 @@
-"""The routes that restart a workload, so that it gets a controller."""
+"""The routes that let a program play, or restart it so that it gets or releases a controller."""
 
 from __future__ import annotations
 
 from aiohttp import web
 
-from ..pages import Refusal
-from ..programs import PROGRAMS, Program
-from ..views import Controller
-from .common import go, named, require, routes, show
+from ..offers import Offer, play_offer, restart_offer
+from ..pages import CLUSTER, Refusal
+from ..programs import PROGRAMS
+from ..turns import TURNS
+from .common import field, go, named, require, routes, show
 
 
-def _is_offered(program: Program, controller: Controller) -> bool:
-    """Return whether the page may restart a workload that uses or could use this controller."""
-    return program.may_restart and (program.wants(controller) or program.has(controller))
+def _require_restart(request: web.Request) -> None:
+    """Raise Refusal unless the page may restart programs, or may stop and start them."""
+    require(request, "play" if "play" in request.app[CLUSTER].settings.allowed else "restart")
+
+
+def _is_second_tap(request: web.Request) -> bool:
+    """Return whether the steps for the request's program are going on already.
+
+    Raises Refusal if the steps for another program are going on.
+    """
+    current = request.app[TURNS].current
+    if current is None:
+        return False
+    if current is not request.app[TURNS].attempts.get(request.match_info["program"]):
+        text = f"{current.turn.workload.name} is about to start. Try again in a moment."
+        raise Refusal(409, "Somebody else was faster", text)
+    return True
+
+
+async def _is_agreed(request: web.Request, offer: Offer) -> bool:
+    """Return whether the question that the user has answered named everything that would close."""
+    answered = await field(request, "closes") if request.can_read_body else ""
+    return set(offer.consent.split()) <= set(answered.split())
+
+
+@routes.get("/programs/{program}")
+async def _play_question(request: web.Request) -> web.StreamResponse:
+    """Show the page that says what "Play" closes, and asks the user to confirm."""
+    require(request, "play")
+    return await show(request, "play", with_programs=True)
+
+
+@routes.post("/programs/{program}")
+async def _play(request: web.Request) -> web.Response:
+    require(request, "play")
+    turns = request.app[TURNS]
+    async with turns.deciding:
+        program = (await request.app[PROGRAMS].read(is_fresh=True)).get(
+            request.match_info["program"]
+        )
+        if program is None or not program.may_play:
+            raise Refusal(404, "This program is not there", "Go back, and look again.")
+        if not (_is_second_tap(request) or program.has_just_restarted):
+            offer = play_offer(program)
+            if offer.refusal or not await _is_agreed(request, offer):
+                return go(f"/programs/{program.key}")
+            if offer.turn.moves:
+                await turns.begin(offer.turn)
+    return go(f"/programs/{program.key}/result")
+
+
+@routes.get("/programs/{program}/result")
+async def _play_result(request: web.Request) -> web.StreamResponse:
+    """Show whether the program has started with controllers, and offer the way back."""
+    require(request, "play")
+    return await show(request, "played", with_programs=True)
 
 
 @routes.get("/controllers/{name}/programs/{program}")
 async def _question(request: web.Request) -> web.StreamResponse:
     """Show the page that asks the user to confirm the restart of a workload."""
-    require(request, "restart")
+    _require_restart(request)
     return await show(request, "restart", with_programs=True)
 
 
 @routes.post("/controllers/{name}/programs/{program}")
 async def _restart(request: web.Request) -> web.Response:
-    require(request, "restart")
-    programs = request.app[PROGRAMS]
-    async with programs.restarting:
-        program = (await programs.read(is_fresh=True)).get(request.match_info["program"])
+    _require_restart(request)
+    turns = request.app[TURNS]
+    async with turns.deciding:
+        program = (await request.app[PROGRAMS].read(is_fresh=True)).get(
+            request.match_info["program"]
+        )
         controller = named(request, "controllers")
-        if program is None or not _is_offered(program, controller):
+        is_known = program is not None and (program.may_restart or program.may_play)
+        if program is None or not is_known or not program.could_use(controller):
             raise Refusal(
                 404, "This program cannot use this controller", "Go back, and look again."
             )
-        # A second tap must not restart the workload again.
-        if not (controller.users or program.has_just_restarted):
-            await programs.restart(program)
-    return go(f"/controllers/{controller.name}/programs/{program.key}/result")
+        path = f"/controllers/{controller.name}/programs/{program.key}"
+        offer = restart_offer(program, controller)
+        if offer is not None and not (_is_second_tap(request) or program.has_just_restarted):
+            if offer.refusal or (offer.closes and not await _is_agreed(request, offer)):
+                return go(path)
+            await turns.begin(offer.turn)
+    return go(f"{path}/result")
 
 
 @routes.get("/controllers/{name}/programs/{program}/result")
 async def _result(request: web.Request) -> web.StreamResponse:
     """Show whether the restarted workload has taken the controller."""
-    require(request, "restart")
+    _require_restart(request)
     return await show(request, "restarted", with_programs=True)

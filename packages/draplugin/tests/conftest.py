@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 from draplugin import Api, ClaimRef, Plugin, cdi
+from draplugin.driver import claimservice
 from draplugin.driver.claimservice import ClaimService
 from draplugin.driver.wire import PrepareResult
 from draplugin.testing import FakeKubelet
@@ -17,6 +18,12 @@ from draplugin.testing import FakeKubelet
 from .builders import DRIVER
 from .driver import Fortune, make
 from .scripted import ScriptedServer
+
+
+@pytest.fixture(autouse=True)
+def _refusing_an_overlap_at_once(monkeypatch):
+    """Only the test of the wait itself has time for it."""
+    monkeypatch.setattr(claimservice, "_OVERLAP_PATIENCE", 0.0)
 
 
 @pytest.fixture

@@ -15,6 +15,7 @@ from unittest import mock
 
 import pytest
 from draplugin import ClaimRef, Device, Plugin, Prepared, Taint, Toleration, cdi
+from draplugin.driver import claimservice
 from draplugin.driver.environment import KUBELET_ROOT
 from draplugin.driver.orphans import OrphanCollector
 from draplugin.driver.slices import sanitize
@@ -168,6 +169,27 @@ async def test_device_is_not_prepared_for_second_claim(
     await kubelet.prepare(DRIVER, ref(3))
     await kubelet.unprepare(DRIVER, ref(1))
     await kubelet.prepare(DRIVER, ref(2))
+
+
+async def test_a_claim_waits_for_its_device_and_holds_up_no_other_call(
+    plugin, kubelet, server, driver, monkeypatch
+):
+    """k/k #131513: after a forced deletion, the new pod's prepare comes before the unprepare."""
+    monkeypatch.setattr(claimservice, "_OVERLAP_PATIENCE", 1000.0)
+    monkeypatch.setattr(claimservice, "_OVERLAP_INTERVAL", 1000.0)
+    for claim in (ref(1), ref(2)):
+        server.set_object(claim_path(claim), claim_object(claim))
+    server.set_object(claim_path(ref(3)), claim_object(ref(3), adminAccess=True))
+    await kubelet.prepare(DRIVER, ref(1))
+    refused = asyncio.Event()
+    monkeypatch.setattr(claimservice._StillInUseError, "__init__", lambda _: refused.set())
+    waiting = asyncio.create_task(kubelet.prepare(DRIVER, ref(2)))
+    await refused.wait()
+    await kubelet.prepare(DRIVER, ref(3))
+    assert not waiting.done()
+    await kubelet.unprepare(DRIVER, ref(1))
+    await waiting
+    assert driver.calls[-2:] == ["unprepare claim-1", "prepare claim-2"]
 
 
 async def test_device_is_prepared_for_only_one_of_two_concurrent_claims(

@@ -16,7 +16,7 @@ import asyncio
 import logging
 import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence, Set
-from contextlib import AbstractAsyncContextManager
+from contextlib import AbstractAsyncContextManager, suppress
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
@@ -37,6 +37,15 @@ _log = logging.getLogger(__name__)
 # The reason of a refusal if the request for the claim or its class to the API server fails.
 _UNAVAILABLE = "ApiUnavailable"
 _Operation = Callable[[ClaimRef], Awaitable[tuple[PreparedDevice, ...]]]
+# After a forced deletion, the kubelet prepares the next pod's claim a few seconds before it
+# unprepares the old claim (kubernetes #131513). It would repeat a refused call only after a minute.
+_OVERLAP_PATIENCE = 10.0  # seconds
+# Another instance of the driver can unprepare the old claim too, which only the files show.
+_OVERLAP_INTERVAL = 1.0  # seconds
+
+
+class _StillInUseError(Exception):
+    """Raised instead of a refusal while it is worth waiting for another claim's device."""
 
 
 class ClaimService:
@@ -72,10 +81,16 @@ class ClaimService:
         self._on_prepared = on_prepared
         self.queue = ClaimQueue(lock)
         self._preparing: dict[ClaimRef, Sequence[Allocation]] = {}
+        self._unprepared = asyncio.Event()
 
     async def prepare_claims(self, refs: Sequence[ClaimRef]) -> Mapping[str, PrepareResult]:
-        """Prepare the claims concurrently and return the result of each by UID."""
-        results = await self._call("prepare", self._prepare, refs)
+        """Prepare the claims concurrently and return the result of each by UID.
+
+        A claim whose device is still prepared for another claim waits for up to ten seconds.
+        """
+        unique = {ref.uid: ref for ref in refs}
+        outcomes = await asyncio.gather(*map(self._prepare_when_free, unique.values()))
+        results = dict(zip(unique, outcomes, strict=True))
         # One call contains the claims of one pod.
         if sum(len(result.devices) for result in results.values()) > 1:
             await in_thread(self._warn_about_variables, results.keys())
@@ -129,7 +144,20 @@ class ClaimService:
 
         return await self.queue.run(ref.uid, None, work)
 
-    async def _prepare(self, ref: ClaimRef) -> tuple[PreparedDevice, ...]:
+    async def _prepare_when_free(self, ref: ClaimRef) -> PrepareResult:
+        """Prepare one claim. The wait is outside of the queue, so it holds up no other work."""
+        loop = asyncio.get_running_loop()
+        end = loop.time() + _OVERLAP_PATIENCE
+        while True:
+            unprepared = self._unprepared
+            step = partial(self._prepare, may_wait=loop.time() < end)
+            with suppress(_StillInUseError):
+                return (await self._call("prepare", step, [ref]))[ref.uid]
+            with suppress(TimeoutError):
+                async with asyncio.timeout(_OVERLAP_INTERVAL):
+                    await unprepared.wait()
+
+    async def _prepare(self, ref: ClaimRef, *, may_wait: bool) -> tuple[PreparedDevice, ...]:
         """Fetch the claim, check it, refuse overlap, hand it to the driver, and record the result.
 
         The claims that are being prepared count as using their devices.
@@ -137,7 +165,7 @@ class ClaimService:
         claim = await self._fetch(ref)
         claims.check(claim, ref.uid, self._driver)
         claim = await self._with_class_requests(claim)
-        await self._refuse_overlap(claim)
+        await self._refuse_overlap(claim, may_wait=may_wait)
         self._preparing[ref] = claim.allocations
         try:
             devices = complete_devices(claim, await self._handler.prepare(claim))
@@ -184,6 +212,8 @@ class ClaimService:
             await in_thread(self._store.begin_unprepare, ref.uid)
             await self._handler.unprepare(ref)
             await in_thread(self._delete_files, ref.uid)
+            self._unprepared.set()
+            self._unprepared = asyncio.Event()
         # A claim whose UID is not valid in a file name was never prepared. An error would keep its
         # pod Terminating.
         return ()
@@ -206,12 +236,14 @@ class ClaimService:
     async def _run(self, operation: str, step: _Operation, ref: ClaimRef) -> PrepareResult:
         """Run the prepare or unprepare `step` for one claim, and log and count its result.
 
-        An exception is not raised, but returned as the error of the result.
+        Any exception but `_StillInUseError` is not raised, but returned as the error of the result.
         """
         started = time.monotonic()
         about = {"claim": str(ref)}
         try:
             result = PrepareResult(await step(ref))
+        except _StillInUseError:
+            raise
         except Refused as error:
             result = PrepareResult(error=str(error) or "refused by the driver")
             self._recorder.claim_refused(operation, error.reason)
@@ -251,12 +283,17 @@ class ClaimService:
                 classes[name] = obj
         return claims.with_class_requests(claim, classes) if names else claim
 
-    async def _refuse_overlap(self, claim: Claim) -> None:
+    async def _refuse_overlap(self, claim: Claim, *, may_wait: bool) -> None:
         # Another claim can be completed while the files are read. It is then missing from both the
         # files read so far and `self._preparing`, but not from this copy.
         preparing = dict(self._preparing)
         prepared = await in_thread(self._prepared_devices, claim)
-        overlap.refuse_overlap(claim, {**prepared, **preparing, **self._preparing})
+        try:
+            overlap.refuse_overlap(claim, {**prepared, **preparing, **self._preparing})
+        except Refused as error:
+            if may_wait:
+                raise _StillInUseError from error
+            raise
 
     def _prepared_devices(self, claim: Claim) -> dict[ClaimRef, Sequence[overlap.DeviceUse]]:
         # A corrupt file blocks even its own claim, because a running container has the devices that

@@ -278,13 +278,16 @@ spec:
     name: claims
   - expression: variables.pod.?metadata.?annotations.orValue({})
     name: annotations
+  - expression: variables.pod.spec.containers + variables.pod.spec.?initContainers.orValue([]).filter(c,
+      c.?restartPolicy.orValue('') == 'Always')
+    name: running
   - expression: '!variables.isTemplate || variables.annotations[?''bluetooth.liken.sh/claim''].orValue('''')
       != params.metadata.name ? '''' : ([''bluetooth.liken.sh/container'', ''kubectl.kubernetes.io/default-container'']
-      .map(key, variables.annotations[?key].orValue('''')) .filter(name, variables.pod.spec.containers.exists(c,
+      .map(key, variables.annotations[?key].orValue('''')) .filter(name, variables.running.exists(c,
       c.name == name)) + [variables.pod.spec.containers[0].name])[0]'
     name: annotated
-  - expression: variables.pod.spec.containers.filter(c, c.name == variables.annotated
-      || c.?resources.?claims.orValue([]).exists(r, r.name in variables.claims))
+  - expression: variables.running.filter(c, c.name == variables.annotated || c.?resources.?claims.orValue([]).exists(r,
+      r.name in variables.claims))
     name: containers
   - expression: '(variables.isTemplate ? dyn(params.spec).spec : dyn(params.spec)).?devices.orValue({})'
     name: devices
@@ -464,10 +467,10 @@ spec:
   - expression: variables.parameters.all(p, !has(p.inputs) || type(p.inputs) == list
       && size(p.inputs) > 0)
     message: 'parameters of bluetooth.liken.sh: inputs must list at least one class;
-      remove inputs to receive all events'
+      without inputs, those of the DeviceClass apply, or else all'
     messageExpression: '''parameters of bluetooth.liken.sh: inputs must list at least
-      one class; remove inputs to '' + ''receive all events; accepted: '' + variables.classes.join('',
-      '')'
+      one class; without inputs, '' + ''those of the DeviceClass apply, or else all;
+      accepted: '' + variables.classes.join('', '')'
   - expression: variables.inputLists.all(l, l.all(i, i in variables.classes))
     message: 'parameters of bluetooth.liken.sh: inputs has an unknown class'
     messageExpression: '''parameters of bluetooth.liken.sh: inputs has an unknown
@@ -492,9 +495,9 @@ spec:
     message: 'parameters of bluetooth.liken.sh: fuzz and flat must be whole numbers
       from 0 to 2147483647'
   - expression: variables.parameters.all(p, !has(p.discovery) || type(p.discovery)
-      == list && p.discovery.all(w, w in ['hidraw', 'joydev', 'names', 'udev']))
+      == list && p.discovery.all(w, w in ['hidraw', 'joydev', 'js0', 'names', 'udev']))
     message: 'parameters of bluetooth.liken.sh: discovery must be a list; accepted:
-      hidraw, joydev, names, udev'
+      hidraw, joydev, js0, names, udev'
   - expression: variables.parameters.all(p, !has(p.feedback) || type(p.feedback) ==
       list && p.feedback.all(w, w in ['rumble']))
     message: 'parameters of bluetooth.liken.sh: feedback must be a list; accepted:
@@ -705,13 +708,16 @@ spec:
     name: claims
   - expression: variables.pod.?metadata.?annotations.orValue({})
     name: annotations
+  - expression: variables.pod.spec.containers + variables.pod.spec.?initContainers.orValue([]).filter(c,
+      c.?restartPolicy.orValue('') == 'Always')
+    name: running
   - expression: '!variables.isTemplate || variables.annotations[?''bluetooth.liken.sh/claim''].orValue('''')
       != params.metadata.name ? '''' : ([''bluetooth.liken.sh/container'', ''kubectl.kubernetes.io/default-container'']
-      .map(key, variables.annotations[?key].orValue('''')) .filter(name, variables.pod.spec.containers.exists(c,
+      .map(key, variables.annotations[?key].orValue('''')) .filter(name, variables.running.exists(c,
       c.name == name)) + [variables.pod.spec.containers[0].name])[0]'
     name: annotated
-  - expression: variables.pod.spec.containers.filter(c, c.name == variables.annotated
-      || c.?resources.?claims.orValue([]).exists(r, r.name in variables.claims))
+  - expression: variables.running.filter(c, c.name == variables.annotated || c.?resources.?claims.orValue([]).exists(r,
+      r.name in variables.claims))
     name: containers
   - expression: '(variables.isTemplate ? dyn(params.spec).spec : dyn(params.spec)).?devices.orValue({})'
     name: devices

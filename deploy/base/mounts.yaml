@@ -41,17 +41,21 @@ items:
             (variables.isTemplate ? c.?resourceClaimTemplateName : c.?resourceClaimName).orValue('')).map(c, c.name)
         - name: annotations
           expression: variables.pod.?metadata.?annotations.orValue({})
+        - name: running
+          expression: >-
+            variables.pod.spec.containers +
+            variables.pod.spec.?initContainers.orValue([]).filter(c, c.?restartPolicy.orValue('') == 'Always')
         # The container that deploy/components/claim-by-annotation chooses, if the annotation names this template.
         - name: annotated
           expression: >-
             !variables.isTemplate || variables.annotations[?'bluetooth.liken.sh/claim'].orValue('') != params.metadata.name ? '' :
             (['bluetooth.liken.sh/container', 'kubectl.kubernetes.io/default-container']
             .map(key, variables.annotations[?key].orValue(''))
-            .filter(name, variables.pod.spec.containers.exists(c, c.name == name))
+            .filter(name, variables.running.exists(c, c.name == name))
             + [variables.pod.spec.containers[0].name])[0]
         - name: containers
           expression: >-
-            variables.pod.spec.containers.filter(c, c.name == variables.annotated ||
+            variables.running.filter(c, c.name == variables.annotated ||
             c.?resources.?claims.orValue([]).exists(r, r.name in variables.claims))
         - name: devices
           expression: >-

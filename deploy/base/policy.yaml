@@ -91,11 +91,11 @@ spec:
     - expression: >-
         variables.parameters.all(p, !has(p.inputs) || type(p.inputs) == list && size(p.inputs) > 0)
       messageExpression: >-
-        'parameters of bluetooth.liken.sh: inputs must list at least one class; remove inputs to '
-        + 'receive all events; accepted: ' + variables.classes.join(', ')
+        'parameters of bluetooth.liken.sh: inputs must list at least one class; without inputs, '
+        + 'those of the DeviceClass apply, or else all; accepted: ' + variables.classes.join(', ')
       message: >-
-        parameters of bluetooth.liken.sh: inputs must list at least one class; remove inputs to
-        receive all events
+        parameters of bluetooth.liken.sh: inputs must list at least one class; without inputs,
+        those of the DeviceClass apply, or else all
     - expression: variables.inputLists.all(l, l.all(i, i in variables.classes))
       messageExpression: >-
         'parameters of bluetooth.liken.sh: inputs has an unknown class; accepted: '
@@ -128,9 +128,9 @@ spec:
         parameters of bluetooth.liken.sh: fuzz and flat must be whole numbers from 0 to 2147483647
     - expression: >-
         variables.parameters.all(p, !has(p.discovery) || type(p.discovery) == list &&
-        p.discovery.all(w, w in ['hidraw', 'joydev', 'names', 'udev']))
+        p.discovery.all(w, w in ['hidraw', 'joydev', 'js0', 'names', 'udev']))
       message: >-
-        parameters of bluetooth.liken.sh: discovery must be a list; accepted: hidraw, joydev, names,
+        parameters of bluetooth.liken.sh: discovery must be a list; accepted: hidraw, joydev, js0, names,
         udev
     - expression: >-
         variables.parameters.all(p, !has(p.feedback) || type(p.feedback) == list &&

@@ -76,7 +76,7 @@ check_cluster() {
     check_migrated
     $replace || check_own
     if kubectl get --raw /apis/resource.k8s.io/v1/resourceslices | grep -q '"driver":"liken.sh"'; then
-        fail "this cluster has liken's driver. Run ./install node, and apply deploy/install-liken.yaml."
+        fail "this cluster has liken's driver. Follow the steps for liken in docs/start/kubectl.md."
     fi
     others=$(other_nodes)
     for other in $others; do

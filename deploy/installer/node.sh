@@ -6,11 +6,48 @@ ANOTHER_KEYBOARD="If you need such a keyboard to use this node, first plug in an
 
 check_node() {
     [ "$(getconf LONG_BIT)" = 64 ] || fail "this is a 32-bit system. Install a 64-bit one."
+    # The kernel offers Bluetooth only in its first network namespace, which has this file.
+    [ "$(cat /run/systemd/container 2>/dev/null)" != lxc ] || [ -e /proc/net/hci ] ||
+        fail "this node is an LXC container, in which Linux offers no Bluetooth. Use a virtual machine instead."
     ls -d /sys/class/bluetooth/hci* >/dev/null 2>&1 ||
-        fail "this node has no Bluetooth radio in /sys/class/bluetooth. Plug a dongle in."
+        fail "this node has no Bluetooth radio in /sys/class/bluetooth. $(why_no_radio)"
     check_radios
     modprobe --dry-run -a uhid uinput ||
         fail "this kernel lacks uhid or uinput. On Ubuntu, install linux-modules-extra-$(uname -r)."
+}
+
+# Prints the cause and its cure. The advice is that of the operator's doctor/machine.py.
+why_no_radio() {
+    release=$(cat /proc/sys/kernel/osrelease)
+    case $release in *[Mm]icrosoft*)
+        echo "It runs under WSL, which does not get the radio of Windows. Install Linux on the computer, or use \
+a virtual machine to which you pass a USB dongle."
+        return
+        ;;
+    esac
+    if ! [ -d /sys/module/bluetooth ] && ! modprobe --dry-run --quiet bluetooth; then
+        why_no_bluetooth "$release"
+        return
+    fi
+    case $(cat /sys/class/dmi/id/sys_vendor /sys/class/dmi/id/product_name 2>/dev/null) in
+    *QEMU* | *VMware* | *innotek* | *Xen* | *Parallels* | *'Virtual Machine'*)
+        echo "It is a virtual machine, so pass a USB dongle through to it. In Proxmox, choose Hardware, Add, USB Device."
+        ;;
+    *) echo "Plug a dongle in." ;;
+    esac
+}
+
+# Prints the cure for a kernel without Bluetooth, whose release is $1.
+why_no_bluetooth() {
+    case $1 in *-kvm) package=linux-generic ;; *) package=linux-modules-extra-$1 ;; esac
+    case "$1 $(cat /proc/version)" in
+    *-cloud-*)
+        echo "Debian's cloud kernel has neither Bluetooth nor USB. Install the package linux-image-${1##*-}, \
+remove the cloud kernel, and restart the node."
+        ;;
+    *Ubuntu*) echo "Its kernel lacks the Bluetooth modules. Install the package $package, and restart the node." ;;
+    *) echo "Its kernel has no Bluetooth, so a dongle does not help. Install a kernel that has it." ;;
+    esac
 }
 
 # Reports each radio that the kernel could not set up, and fails if no radio is usable. The kernel

@@ -1,5 +1,6 @@
 # A pod with the annotation bluetooth.liken.sh/claim: NAME gets a claim from that ResourceClaimTemplate of its
 # namespace. The container is that of bluetooth.liken.sh/container, or kubectl's default one, or the first.
+# Only the first of these can name a sidecar, which is an init container that keeps running.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
@@ -32,15 +33,23 @@ spec:
         (['bluetooth.liken.sh/container', 'kubectl.kubernetes.io/default-container']
         .map(key, variables.names.indexOf(object.metadata.annotations[?key].orValue('')))
         .filter(index, index >= 0) + [0])[0]
+    # The index of the sidecar that the annotation names, or -1.
+    - name: sidecar
+      expression: >-
+        object.spec.?initContainers.orValue([]).map(c, c.?restartPolicy.orValue('') == 'Always' ? c.name : '/')
+        .indexOf(object.metadata.annotations[?'bluetooth.liken.sh/container'].orValue(''))
     - name: claims
-      expression: "'/spec/containers/' + string(variables.index) + '/resources/claims'"
+      expression: >-
+        (variables.sidecar >= 0 ? '/spec/initContainers/' + string(variables.sidecar) :
+        '/spec/containers/' + string(variables.index)) + '/resources/claims'
   mutations:
     # Not an ApplyConfiguration, which fails for a pod that has a variable or a port twice.
     - patchType: JSONPatch
       jsonPatch:
         expression: >-
           (has(object.spec.resourceClaims) ? [] : [JSONPatch{op: 'add', path: '/spec/resourceClaims', value: []}]) +
-          (object.spec.containers[variables.index].?resources.?claims.hasValue() ? [] :
+          ((variables.sidecar >= 0 ? object.spec.initContainers[variables.sidecar] : object.spec.containers[variables.index])
+          .?resources.?claims.hasValue() ? [] :
           [JSONPatch{op: 'add', path: variables.claims, value: []}]) +
           [JSONPatch{op: 'add', path: variables.claims + '/-', value: {'name': 'bluetooth'}},
           JSONPatch{op: 'add', path: '/spec/resourceClaims/-', value: {'name': 'bluetooth',

@@ -53,9 +53,13 @@ def test_a_power_supply_that_vanishes_while_it_is_read(tmp_path: Path) -> None:
     assert kernel_battery(PAD, tmp_path / "none") is None
 
 
-def test_the_100_of_a_dualsense_that_has_not_reported_yet_is_no_charge(tmp_path):
+@pytest.mark.parametrize(
+    ("status", "capacity"), [("Unknown", 100), ("Unknown", 0), ("Not charging", 0)]
+)
+def test_what_the_driver_invents_for_a_dualsense_is_no_charge(tmp_path, status, capacity):
+    """It does so before the first report, and after a fault of the charger."""
     supply = tmp_path / f"ps-controller-battery-{PAD.colons.lower()}"
     supply.mkdir()
-    (supply / "capacity").write_text("100\n")
-    (supply / "status").write_text("Unknown\n")
+    (supply / "capacity").write_text(f"{capacity}\n")
+    (supply / "status").write_text(f"{status}\n")
     assert kernel_battery(PAD, tmp_path) is None

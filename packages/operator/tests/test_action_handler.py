@@ -294,6 +294,7 @@ async def test_the_entries_names_and_joystick_of_a_claim_follow_its_new_nodes(
         ("event9", 73),
         ("js3", 3),
         ("by-request/pad/joystick", 73),
+        ("by-request/pad/js", 3),
     ]
     assert [mount.container_path.rpartition("/")[2] for mount in device.mounts] == [
         "c13:73",

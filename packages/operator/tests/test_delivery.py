@@ -111,6 +111,23 @@ async def test_joydev_is_that_of_the_joystick_alone_and_its_number_is_reserved(p
     assert [number.minor for number in desired.reserved] == [71, 72, 73]
 
 
+@pytest.mark.parametrize(
+    ("discovery", "files"),
+    [
+        (("joydev", "names"), {"js1", "by-request/controller/js"}),
+        (("js0",), {"js0"}),
+        (("joydev", "js0", "names"), {"js0", "by-request/controller/js"}),
+    ],
+)
+async def test_the_joystick_has_fixed_paths_and_only_one_number(prepare, discovery, files):
+    device = await prepare(*discovery)
+    assert {path for path, minor in added(device).items() if minor == 1} == files
+    (claimed,) = prepared_controllers([PreparedClaim(REF, (device,))])
+    assert not claimed.moved(MIRRORS)
+    assert [node.minor for node in claimed.joysticks] == [1]
+    assert "js0" not in device.annotations["parameters"], "0.5.0 must read the record"
+
+
 async def test_the_joystick_of_an_unreadable_record_stays_reserved(prepare):
     device = await prepare("joydev")
     damaged = replace(device, annotations={**device.annotations, "joysticks": "[1"})

@@ -3,6 +3,7 @@
 from dataclasses import replace
 
 import pytest
+from bluetooth_operator.claims.parameters import Parameters
 from bluetooth_operator.plan.claims.resource_slice import devices
 from bluetooth_operator.plan.controllers.controller import controllers
 from bluetooth_operator.plan.controllers.switching_off import idle_timeout
@@ -64,11 +65,18 @@ KINDS = {
     "a gamepad in its keyboard mode": ([replace(KEYS, name="Gamepad")], SAYS_KEYBOARD, "keyboard"),
     "a remote": ([node(ARROWS), MOUSE], SAYS_REMOTE, "remote"),
     "a remote with gamepad controls": ([node(ARROWS), PAD], SAYS_KEYBOARD, "remote"),
-    "the same or a gamepad, as 0.3.0 had it": ([node(ARROWS), PAD], SAYS_REMOTE, "gamepad"),
+    "the same if it announces a remote": ([node(ARROWS), PAD], SAYS_REMOTE, "remote"),
+    "a TV remote with a pointer and a gamepad": ([node(ARROWS), MOUSE, PAD], SAYS_REMOTE, "remote"),
+    "a TV remote with stray axes": ([node(ARROWS), STRAY_AXES], SAYS_REMOTE, "remote"),
+    "a pad without menu keys that announces a remote": ([PAD, node(VOLUME)], SAYS_REMOTE, "gamepad"),
+    "pedals that announce a remote": ([STRAY_AXES], SAYS_REMOTE, "gamepad"),
+    "a pad with menu keys that is named so": (
+        [node(ARROWS), replace(PAD, name="Mini Gamepad")], SAYS_REMOTE, "gamepad",
+    ),
     "Sony's Blu-ray remote": ([BD_REMOTE], SAYS_REMOTE, "remote"),
     "the same if it announces nothing": ([BD_REMOTE], SAYS_NOTHING, "remote"),
     "a pad without sticks whose d-pad is arrows": (
-        [node((*ARROWS, *PAD_BUTTONS))], SAYS_REMOTE, "gamepad",
+        [node((*ARROWS, *PAD_BUTTONS))], SAYS_NOTHING, "gamepad",
     ),
     "a Wii Remote, which udev calls a joystick": ([WII_REMOTE], SAYS_JOYSTICK, "gamepad"),
     "a mouse with keys": ([MOUSE, node(VOLUME)], SAYS_MOUSE, "mouse"),
@@ -90,6 +98,20 @@ def world_with(build, nodes, class_of_device, spec=None, **facts):
 def test_the_slice_and_the_peripheral_have_the_kind(build, nodes, class_of_device, kind):
     world = world_with(build, nodes, class_of_device)
     assert (devices(world)[0].attributes["inputKind"], status_of(world).input_kind) == (kind, kind)
+
+
+def test_a_remote_can_announce_itself_over_le(build):
+    world = world_with(build, [node(ARROWS), PAD], None, appearance=0x0180)
+    assert devices(world)[0].attributes["inputKind"] == "remote"
+
+
+def test_a_running_claim_keeps_a_remote_that_an_earlier_release_took_for_a_pad(build):
+    world = world_with(build, [node(ARROWS), PAD], SAYS_REMOTE)
+    asked = Parameters(inputs=frozenset({"joystick"}))
+    claimed = build.claim(parameters=asked, nodes=[build.mirror(PAD, 1)])
+    objects = build.cluster(bonds=[build.stored()], peripherals=[build.peripheral_object()])
+    device, *_ = devices(replace(world, prepared=(claimed,), cluster=objects))
+    assert (device.attributes["joystick"], device.taints) == (True, ())
 
 
 def test_headphones_are_not_a_remote(build):

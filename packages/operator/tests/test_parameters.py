@@ -77,7 +77,7 @@ REFUSED: dict[str, tuple[Any, str]] = {
     "another kind": ({"kind": "Gamepad"}, "accepted: ControllerParameters"),
     "an unknown way to discover": (
         {"discovery": ["usb"]},
-        "discovery has the unknown word 'usb'; accepted: hidraw, joydev, names, udev",
+        "discovery has the unknown word 'usb'; accepted: hidraw, joydev, js0, names, udev",
     ),
     "unknown feedback": ({"feedback": ["leds"]}, "unknown word 'leds'; accepted: rumble"),
     "a fifth player": ({"lights": {"player": 5}}, "lights: player must be a whole number from 1"),

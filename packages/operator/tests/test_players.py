@@ -65,6 +65,22 @@ async def test_only_with_the_parameter_the_pad_that_is_on_is_player_1(build, ord
     ] * 2
 
 
+async def test_with_js0_the_first_player_is_js0_whatever_its_number_on_the_node(build):
+    parameters = {"discovery": ["js0"], "order": "connected"}
+    devices, records = await prepare(home(build, on=HIGH), parameters, LOW, HIGH)
+    files = {
+        node.path: (device.device, node.host_path)
+        for device in devices
+        for node in device.device_nodes
+        if "/js" in node.path
+    }
+    assert files == {
+        "/dev/input/js0": (HIGH.dashes, "/dev/input/js2"),
+        "/dev/input/js1": (LOW.dashes, "/dev/input/js1"),
+    }
+    assert {record.address: record.js_number for record in records} == {HIGH: 0, LOW: 1}
+
+
 async def test_a_claim_on_one_pad_spends_no_time_on_the_other_pads(build, monkeypatch):
     classified = []
     monkeypatch.setattr(descriptions, "detected_kind", lambda nodes, _: classified.append(nodes))

@@ -47,7 +47,9 @@ def _belongs_to(supply: Path, address: Address) -> bool:
 
 def _percentage(supply: Path) -> int | None:
     # hid-playstation shows a capacity of 100 until the first report, and 0 after a charger fault.
-    if supply.name.startswith("ps-controller-") and _text(supply / "status") == "Unknown":
+    # It uses "Not charging" only for a wrong voltage or temperature (dualsense_parse_report).
+    is_invented = _text(supply / "status") in ("Unknown", "Not charging")
+    if supply.name.startswith("ps-controller-") and is_invented:
         return None
     text = _text(supply / "capacity")
     if re.fullmatch(r"\d{1,3}", text, re.ASCII) and int(text) <= 100:

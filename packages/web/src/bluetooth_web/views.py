@@ -151,7 +151,7 @@ class Controller:
             is_low=known.charge is not None and known.charge.is_low,
             radio=name_of(known.radio),
             users=workloads if known.pods else known.claims,
-            problem=_problem(known) if known.advice else "",
+            problem=_problem(known),
             last_seen="" if is_on or not seen else ago(now - _seconds(seen)) or "just now",
             pods=known.pods,
             own_name=known.own_name,
@@ -163,6 +163,11 @@ class Controller:
 
 
 def _problem(known: Peripheral) -> str:
+    is_explained = known.shown.reason in ("NoInputNode", "InputNodeMissing", "LinkLost")
+    if known.stable.status == "False" and (is_explained or not known.advice):
+        return problem_of_controller(known.stable.reason)
+    if not known.advice:
+        return ""
     if known.shown.reason == ON_USB_CABLE:
         return problem_on_cable(is_gamepad=known.is_gamepad, may_use_cable=known.may_use_cable)
     return problem_of_controller(known.shown.reason)

@@ -29,6 +29,14 @@ _OF_CONTROLLERS = {
     "BondMissing": f"Its key is not loaded. {_ASK_IF_IT_LASTS}",
     "BondRemoved": "Its key is missing. Pair it again, or ask the administrator for a backup.",
     "ConnectionFailed": f"Its connection has failed, and is being repaired. {_ASK_IF_IT_LASTS}",
+    "DriverFailed": (
+        "Its buttons do not work in this mode. If it has another mode, such as X-input or Android,"
+        " choose that mode and pair it again."
+    ),
+    "KeepsDisconnecting": (
+        "It keeps disconnecting. Charge it, or move it closer. An Xbox controller needs a firmware"
+        " update from the app Xbox Accessories."
+    ),
     "InputNodeMissing": f"It is connected, but its buttons do not work yet. {_ASK_IF_IT_LASTS}",
     "KeyMissing": f"It refuses its key. It was probably paired with another device. {_PAIR_AGAIN}",
     "LinkLost": "It is out of range, or its battery is empty.",

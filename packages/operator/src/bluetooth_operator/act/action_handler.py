@@ -228,12 +228,19 @@ class ActionHandler:
         mirrors = action.mirrors
         folders = claimed.folder, claimed.numbered_folder
         given = delivery(
-            mirrors, claimed.parameters, action.input_kind, *folders, hidraw=action.hidraw
+            mirrors,
+            claimed.parameters,
+            action.input_kind,
+            *folders,
+            hidraw=action.hidraw,
+            js_number=claimed.js_number,
         )
         annotations = {
             **record(claimed.address, claimed.parameters, mirrors, claimed.nodes, action.hidraw),
             **discovery_record(given, mirrors, claimed.folder, claimed.joysticks),
-            **place_record(claimed.place, claimed.numbered_folder, claimed.group),
+            **place_record(
+                claimed.place, claimed.numbered_folder, claimed.group, claimed.js_number
+            ),
         }
 
         def change(device: Prepared) -> Prepared:

@@ -15,13 +15,15 @@ from draplugin import DeviceNode
 from uinputrelay import HidrawState, NodeState, main_part
 
 from .input_classes import node_classes
-from .parameters import HIDRAW, JOYDEV, NAMES, RUMBLE, UDEV, Parameters
+from .parameters import HIDRAW, NAMES, RUMBLE, UDEV, Parameters
 
 # Everybody may read and write the nodes, because a container's user need not be in the host's group
 # `input`.
 NODE_MODE = 0o666
 JOYSTICK_PATH = "/dev/input/js"
 BY_REQUEST = "/dev/input/by-request"
+# The name of the node jsN in a folder of BY_REQUEST.
+JOYSTICK_NAME = "js"
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,11 +43,16 @@ def delivery(
     kind: str,
     *folders: str,
     hidraw: HidrawState | None = None,
+    js_number: int | None = None,
 ) -> Delivery:
     """Return the device nodes and udev entries that a claim gets for one controller.
 
     `kind` is the input kind of the controller. `folders` are the names of its folders in
     /dev/input/by-request. `hidraw` is its filtered hidraw device, if it has one.
+
+    `js_number` replaces the host's N in the name jsN, and further nodes jsN of the controller are
+    then left out. The host's name cannot stay beside it, because Kodi opens every such file, and
+    would see two gamepads. Chromium takes the name from sysfs, so it needs the host's name.
     """
     nodes: list[DeviceNode] = []
     entries: dict[str, str] = {}
@@ -55,19 +62,25 @@ def delivery(
         if mirror.rumble and RUMBLE not in parameters.feedback:
             node = replace(node, permissions="r")  # the motors belong to another claim
         classes = _classes(mirror, kind)
-        own = [node, *(_joystick(mirror, classes) if JOYDEV in parameters.discovery else ())]
+        joystick = next(_joystick(mirror, classes), None) if parameters.has_joydev else None
+        if joystick is not None and js_number is not None:
+            is_first = not any(given.path.startswith(JOYSTICK_PATH) for given in nodes)
+            joystick = replace(joystick, path=f"{JOYSTICK_PATH}{js_number}") if is_first else None
+        own = [node, *filter(None, [joystick])]
         nodes += own
         if UDEV in parameters.discovery:
             entries |= {
                 f"{own_node.major}:{own_node.minor}": _entry(mirror, classes) for own_node in own
             }
-        if NAMES in parameters.discovery:
-            for name in classes:
-                named[name] += 1
-                suffix = f"-{named[name]}" if named[name] > 1 else ""
-                # CDI has no symbolic links, so this is a second node with the same number.
-                paths = (f"{BY_REQUEST}/{folder}/{name}{suffix}" for folder in folders if folder)
-                nodes += (replace(node, path=path) for path in paths)
+        if NAMES not in parameters.discovery:
+            continue
+        by_name = dict.fromkeys(classes, node) | ({JOYSTICK_NAME: joystick} if joystick else {})
+        for name, named_node in by_name.items():
+            named[name] += 1
+            suffix = f"-{named[name]}" if named[name] > 1 else ""
+            # CDI has no symbolic links, so this is a second node with the same number.
+            paths = (f"{BY_REQUEST}/{folder}/{name}{suffix}" for folder in folders if folder)
+            nodes += (replace(named_node, path=path) for path in paths)
     if hidraw is not None and HIDRAW in parameters.discovery:
         # hidapi finds the device in sysfs, so the node needs the same name as on the host.
         nodes.append(_node(hidraw.path, hidraw.major, hidraw.minor))

@@ -76,18 +76,26 @@ def _is_gamepad(
 ) -> bool:
     is_joystick = "joystick" in classes
     game_nodes = [snapshot for snapshot in snapshots if _has_game_buttons(snapshot)]
-    if classify.kind(device.class_of_device, device.appearance) in ANNOUNCED_GAMEPADS:
+    announced = classify.kind(device.class_of_device, device.appearance)
+    if announced in ANNOUNCED_GAMEPADS:
         return is_joystick or bool(game_nodes)
-    announces_keyboard = device.icon == "input-keyboard"
+    keys = {code for snapshot in snapshots for code in snapshot.codes(codes.EV_KEY)}
+    has_menu_keys = not _MENU_KEYS.isdisjoint(keys)
+    # Some TV remotes declare a gamepad with axes beside their menu keys and their pointer.
+    is_remote = (
+        announced == "remote-control"
+        and has_menu_keys
+        and not any(map(_is_named_like_a_gamepad, snapshots))
+    )
+    announces_keys = device.icon == "input-keyboard" or is_remote
     if not game_nodes:
         # Pedals have only axes. A keyboard or a mouse that declares axes without game buttons is
         # not a gamepad.
-        has_another_use = announces_keyboard or not classes.isdisjoint({"keyboard", "mouse"})
+        has_another_use = announces_keys or not classes.isdisjoint({"keyboard", "mouse"})
         return is_joystick and not has_another_use
-    keys = {code for snapshot in snapshots for code in snapshot.codes(codes.EV_KEY)}
-    if _MENU_KEYS.isdisjoint(keys) or any(map(_is_named_like_a_gamepad, game_nodes)):
+    if not has_menu_keys or any(map(_is_named_like_a_gamepad, game_nodes)):
         return True
-    return is_joystick and not announces_keyboard and any(map(_can_be_played, game_nodes))
+    return is_joystick and not announces_keys and any(map(_can_be_played, game_nodes))
 
 
 def _can_be_played(snapshot: Snapshot) -> bool:

@@ -22,9 +22,10 @@ MAX_AMOUNT = 2**31 - 1
 UDEV = "udev"
 NAMES = "names"
 JOYDEV = "joydev"
+JS0 = "js0"
 HIDRAW = "hidraw"
 RUMBLE = "rumble"
-DISCOVERY = frozenset({UDEV, NAMES, JOYDEV, HIDRAW})
+DISCOVERY = frozenset({UDEV, NAMES, JOYDEV, JS0, HIDRAW})
 FEEDBACK = frozenset({RUMBLE})
 CONNECTED = "connected"
 PAIRED = "paired"
@@ -104,7 +105,8 @@ class Parameters:
         accepted = f"accepted: {', '.join(sorted(inputid.CLASSES))}"
         if self.inputs is not None and not self.inputs:
             raise ValueError(
-                f"inputs must name at least one class, or be left out for all; {accepted}"
+                "inputs must name at least one class. If you leave it out, the inputs of the"
+                f" DeviceClass apply, or else all; {accepted}"
             )
         for name in sorted((self.inputs or frozenset()) - set(inputid.CLASSES)):
             raise ValueError(f"inputs has the unknown class {name!r}; {accepted}")
@@ -122,6 +124,11 @@ class Parameters:
         _check_words("feedback", self.feedback, FEEDBACK)
         if self.order not in (None, *ORDERS):
             raise ValueError("order must be address, connected, paired or switchedOn")
+
+    @property
+    def has_joydev(self) -> bool:
+        """Whether the containers get a file /dev/input/jsN, under whichever number."""
+        return not self.discovery.isdisjoint({JOYDEV, JS0})
 
     @property
     def puts_connected_first(self) -> bool:
@@ -144,7 +151,8 @@ class Parameters:
         members = {
             "inputs": sorted(self.inputs or ()),
             "axes": axes,
-            "discovery": sorted(self.discovery),
+            # An earlier release does not know js0. The resulting number is recorded instead.
+            "discovery": sorted({JOYDEV if word == JS0 else word for word in self.discovery}),
             "feedback": sorted(self.feedback),
             "lights": self.lights.to_json(),
             # After a rollback, an earlier release would evict the pod for an order that it does not

@@ -15,7 +15,7 @@ from draplugin.parameters import parameters_for
 from uinputrelay.lights import PLAYERS
 
 from ..names import MEDIA_SUFFIX
-from .parameters import PAIRED, SWITCHED_ON, Lights, Parameters
+from .parameters import JS0, PAIRED, SWITCHED_ON, Lights, Parameters
 
 
 def in_order(claim: Claim, ranking: Callable[[str | None], Sequence[str]]) -> Claim:
@@ -43,17 +43,28 @@ def players(claim: Claim, gamepads: Collection[str]) -> list[Allocation]:
 
     `gamepads` are the names of the claim's devices that are gamepads.
     """
+    ordered = _in_places(claim, gamepads)
+    return [allocation for allocation in ordered if parameters_of(claim, allocation).order]
+
+
+def js_number_of(claim: Claim, allocation: Allocation, gamepads: Collection[str]) -> int | None:
+    """Return the N of a gamepad's /dev/input/jsN with `discovery: [js0]`, and otherwise None."""
+    numbered = [
+        other
+        for other in _in_places(claim, gamepads)
+        if JS0 in parameters_of(claim, other).discovery
+    ]
+    return numbered.index(allocation) if allocation in numbered else None
+
+
+def _in_places(claim: Claim, gamepads: Collection[str]) -> list[Allocation]:
+    """Return a claim's gamepads in the order of their requests, and of their places in those."""
     requests = [allocation.request for allocation in claim.allocations]
 
     def key(allocation: Allocation) -> tuple[int, int]:
         return requests.index(allocation.request), place_of(claim, allocation)
 
-    numbered = (
-        allocation
-        for allocation in claim.allocations
-        if allocation.device in gamepads and parameters_of(claim, allocation).order
-    )
-    return sorted(numbered, key=key)
+    return sorted((found for found in claim.allocations if found.device in gamepads), key=key)
 
 
 def parameters_of(claim: Claim, allocation: Allocation) -> Parameters:

@@ -12,6 +12,7 @@ virtual device.
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from contextlib import suppress
 from dataclasses import astuple, dataclass, replace
@@ -25,7 +26,7 @@ from uinputrelay.lights import PLAYERS
 
 from .. import names
 from ..kinds.formats import FORMAT, format_problem
-from .delivery import JOYSTICK_PATH, Delivery
+from .delivery import BY_REQUEST, JOYSTICK_NAME, JOYSTICK_PATH, Delivery
 from .parameters import HIDRAW, Parameters
 from .user_namespace import BY_NUMBER
 
@@ -40,6 +41,8 @@ JOYSTICKS = "joysticks"
 PLACE = "place"
 # This one exists only for a gamepad that may change its player. An earlier release ignores it.
 GROUP = "group"
+# This one exists only for a gamepad with `discovery: [js0]`. An earlier release ignores it.
+JS_NUMBER = "js-number"
 _FORMAT = "format"
 _DEMAND = "demand"
 
@@ -47,6 +50,7 @@ _DEMAND = "demand"
 _MAX_MAJOR = (1 << 12) - 1
 _MAX_MINOR = (1 << 20) - 1
 _MAX_TEXT = 64
+_JOYSTICK_PATHS = re.compile(rf"{JOYSTICK_PATH}\d+|{BY_REQUEST}/[^/]+/{JOYSTICK_NAME}(-\d+)?")
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,6 +100,8 @@ class PreparedController:
     place: int | None = None
     # The name of the request, if the controller may take the player of another of its gamepads.
     group: str = ""
+    # The N of /dev/input/jsN in the containers, if the claim numbers these files itself.
+    js_number: int | None = None
 
     @property
     def player(self) -> int | None:
@@ -203,18 +209,22 @@ def discovery_record(
     return {name: text for name, text in members.items() if text}
 
 
-def place_record(place: int | None, numbered_folder: str, group: str = "") -> dict[str, str]:
+def place_record(
+    place: int | None, numbered_folder: str, group: str = "", js_number: int | None = None
+) -> dict[str, str]:
     """Return the CDI annotations that record a controller's position and its numbered folder.
 
     If a request of a claim has several controllers, `place` says which of them this is, from 0. The
     record lets the controller keep that position. `numbered_folder` is a name such as "pads-1" in
     /dev/input/by-request. `group` is the request within which the controller may change its player.
+    `js_number` is the N of its /dev/input/jsN in the containers.
     A value that is None or empty is left out.
     """
     members = {
         PLACE: "" if place is None else str(place),
         NUMBERED_FOLDER: numbered_folder,
         GROUP: group,
+        JS_NUMBER: "" if js_number is None else str(js_number),
     }
     return {name: text for name, text in members.items() if text}
 
@@ -253,7 +263,8 @@ def _read(claim: ClaimRef, device: Prepared) -> PreparedController | None:
     try:
         parameters, nodes = _record(device.annotations)
         joysticks = _nodes(device.annotations.get(JOYSTICKS, "[]"))
-        place = int(device.annotations[PLACE]) if PLACE in device.annotations else None
+        place = _optional_number(device.annotations, PLACE)
+        js_number = _optional_number(device.annotations, JS_NUMBER)
     except (ValueError, RecursionError, ParameterError) as error:
         nodes = _unknown(numbers)
         joysticks = _unknown(_numbers(device, joysticks=True))
@@ -263,8 +274,23 @@ def _read(claim: ClaimRef, device: Prepared) -> PreparedController | None:
     folder, numbered = (device.annotations.get(name, "") for name in (FOLDER, NUMBERED_FOLDER))
     group = device.annotations.get(GROUP, "")
     return PreparedController(
-        claim, address, parameters, nodes, numbers, "", joysticks, folder, numbered, place, group
+        claim,
+        address,
+        parameters,
+        nodes,
+        numbers,
+        "",
+        joysticks,
+        folder,
+        numbered,
+        place,
+        group,
+        js_number,
     )
+
+
+def _optional_number(annotations: Mapping[str, str], name: str) -> int | None:
+    return int(annotations[name]) if name in annotations else None
 
 
 def _numbers(device: Prepared, *, joysticks: bool) -> frozenset[tuple[int, int]]:
@@ -281,7 +307,7 @@ def _numbers(device: Prepared, *, joysticks: bool) -> frozenset[tuple[int, int]]
     nodes = (
         node
         for node in device.device_nodes
-        if mounted.get(node.path, node.path).startswith(JOYSTICK_PATH) == joysticks
+        if bool(_JOYSTICK_PATHS.fullmatch(mounted.get(node.path, node.path))) == joysticks
     )
     return frozenset((node.major or 0, node.minor or 0) for node in nodes)
 

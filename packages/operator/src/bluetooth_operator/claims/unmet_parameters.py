@@ -14,7 +14,7 @@ from uinputrelay.lights import shown_by
 
 from .delivery import joysticks
 from .hidraw import gets_hidraw
-from .parameters import HIDRAW, JOYDEV, RUMBLE, Lights, Parameters
+from .parameters import HIDRAW, RUMBLE, Lights, Parameters
 
 
 def unmet(
@@ -30,7 +30,7 @@ def unmet(
     Only joydev, hidraw, rumble and lights are checked. A message includes the remedy if there is
     one. `kind` is the input kind of the controller, such as "gamepad".
     """
-    if JOYDEV in asked.discovery:
+    if asked.has_joydev:
         yield from _joydev(address, joysticks(mirrors, kind))
     if HIDRAW in asked.discovery and not gets_hidraw(asked, mirrors):
         yield (

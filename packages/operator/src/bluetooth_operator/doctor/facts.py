@@ -30,6 +30,7 @@ from ..kinds.reasons import Reason
 from ..kinds.resources import ADAPTERS
 from ..settings import files as settings
 from .containerd import CdiOption, read_cdi
+from .machine import Machine
 from .schemas import read_missing_fields
 
 DEADLINE = 5.0  # seconds, for the relay and for each call to bluetoothd or the API server
@@ -42,6 +43,7 @@ class NodeFiles:
 
     # Whether the processes of the node are visible, which they are not in a pod.
     on_node: bool = False
+    machine: Machine = field(default_factory=Machine)
     # Whether the kernel module bluetooth is loaded.
     bluetooth: bool = False
     # The names in /sys/class/misc, which show whether kernel modules such as uhid are loaded.
@@ -218,6 +220,7 @@ def read_files(config: Config, root: Path) -> NodeFiles:
     package, day = _image(built)
     return NodeFiles(
         on_node=on_node,
+        machine=_machine(root),
         bluetooth=(root / "sys/module/bluetooth").exists(),
         misc=_names(root / "sys/class/misc"),
         autosuspend=_text(root / "sys/module/btusb/parameters/enable_autosuspend") == "Y",
@@ -237,6 +240,12 @@ def read_files(config: Config, root: Path) -> NodeFiles:
         readiness=_readiness(_below(root, config.health)),
         read_only=() if on_node else tuple(_read_only(config, root)),
     )
+
+
+def _machine(root: Path) -> Machine:
+    names = (_text(root / "sys/class/dmi/id" / name) for name in ("sys_vendor", "product_name"))
+    release = _text(root / "proc/sys/kernel/osrelease") or ""
+    return Machine(release, _text(root / "proc/version") or "", " ".join(filter(None, names)))
 
 
 def _confining_profile(label: str) -> str:

@@ -20,6 +20,7 @@ from .finding import (
     ok,
     problem_finding,
 )
+from .machine import why_no_radio
 
 # The default addresses of Broadcom's radios, such as the radio of a Raspberry Pi
 # (drivers/bluetooth/btbcm.c, btbcm_check_bdaddr).
@@ -46,12 +47,19 @@ def modules(facts: Facts) -> Iterator[Finding]:
 
 def radios(facts: Facts) -> Iterator[Finding]:
     """Check that this process can use Bluetooth, and that the node has usable radios."""
+    # Opening a Bluetooth socket loads the module, if the kernel has it.
+    has_bluetooth = facts.sockets or facts.files.bluetooth
+    cause = why_no_radio(facts.files.machine, has_bluetooth=has_bluetooth)
     if not facts.sockets and facts.files.bluetooth:
         text = (
             "The kernel has Bluetooth, but not for this pod, so the operator finds no radio. The"
-            " DaemonSet needs hostNetwork: true, which the manifests have."
+            " DaemonSet needs hostNetwork: true, which the manifests have. A node in an LXC"
+            " container cannot use Bluetooth at all, so use a virtual machine there."
         )
         yield problem_finding(f"{text} {INSTALL_AGAIN}", INSTALL)
+    elif cause and (facts.radios == () or not has_bluetooth):
+        text = f"Node {facts.node} has no Bluetooth radio, so no controller can connect. {cause}"
+        yield problem_finding(text, "uname --kernel-release")
     elif facts.radios is None:
         yield not_visible("The radios. Run this command as root.")
     elif not facts.radios:

@@ -53,6 +53,8 @@ class Reason(StrEnum):
     NO_INPUT_NODE = "NoInputNode"
     NOT_AN_INPUT_DEVICE = "NotAnInputDevice"
     INPUT_NODE_MISSING = "InputNodeMissing"
+    DRIVER_FAILED = "DriverFailed"
+    KEEPS_DISCONNECTING = "KeepsDisconnecting"
     ON_USB_CABLE = "OnUsbCable"
     CONNECTED_BY_CABLE = "ConnectedByCable"
     NO_EVENTS = "NoEvents"

@@ -40,6 +40,7 @@ from .controllers.controller import Controller, controllers, is_reachable, last_
 from .controllers.descriptions import classes_of, input_kind_of
 from .controllers.devices_delaying_restart import devices_in_use
 from .controllers.le_repairs import has_failed
+from .controllers.stability import stability
 from .controllers.unpairing import is_being_unpaired, obstacle_of_unpairing, unpair
 from .events import peripheral_events
 from .keys.pairing_records import is_pairing, open_requests, pairing_record_of
@@ -252,7 +253,7 @@ def conditions_of(
 ) -> tuple[Condition, ...]:
     """Return the desired conditions of a Peripheral.
 
-    Their order is Ready, Bonded, BondStored, InputReady, Connected.
+    Their order is Ready, Bonded, BondStored, InputReady, Connected, and after a fault Stable.
     """
     link = world.bluez.links.get((controller.adapter, controller.address))
     needed = (
@@ -261,7 +262,8 @@ def conditions_of(
         input_ready(world, controller),
     )
     connected = connected_condition(world, controller)
-    return (_ready(world, peripheral, controller, needed), *needed, connected)
+    unstable = filter(None, [stability(world, controller)])
+    return (_ready(world, peripheral, controller, needed), *needed, connected, *unstable)
 
 
 def _ready(

@@ -23,8 +23,8 @@ from ...claims.by_request_folders import folder_of, numbered_folder_of
 from ...claims.delivery import delivery, joysticks
 from ...claims.exchange import fixed_players, takes_part
 from ...claims.hidraw import gets_hidraw, hidden_twins
-from ...claims.parameters import PAIRED, RUMBLE, SWITCHED_ON, Parameters
-from ...claims.players import in_order, parameters_of, place_of, players
+from ...claims.parameters import JS0, PAIRED, RUMBLE, SWITCHED_ON, Parameters
+from ...claims.players import in_order, js_number_of, parameters_of, place_of, players
 from ...claims.prepared import discovery_record, place_record, record
 from ...claims.sdl_variable import sdl_order
 from ...claims.udev_order import is_listed_in_order, numbers_of
@@ -380,7 +380,12 @@ def _prepare(world: World, claim: Claim, allocation: Allocation, cdi: Path) -> P
     numbered = numbered_folder_of(claim, allocation)
     kind = input_kind_of(world, address)
     hidraw = world.hidraw(address)
-    given = delivery(mirrors, parameters, kind, folder, numbered, hidraw=hidraw)
+    js_number = None
+    if JS0 in parameters.discovery:
+        js_number = js_number_of(claim, allocation, _gamepads(world, claim))
+    given = delivery(
+        mirrors, parameters, kind, folder, numbered, hidraw=hidraw, js_number=js_number
+    )
     place = place_of(claim, allocation) if parameters.puts_connected_first else None
     group = allocation.request if takes_part(parameters, mirrors, kind) else ""
     device = Prepared(
@@ -391,7 +396,7 @@ def _prepare(world: World, claim: Claim, allocation: Allocation, cdi: Path) -> P
         annotations={
             **record(address, parameters, mirrors, hidraw=hidraw),
             **discovery_record(given, mirrors, folder),
-            **place_record(place, numbered, group),
+            **place_record(place, numbered, group, js_number),
         },
     )
     return deliver(device, given, cdi)

@@ -17,6 +17,7 @@ from ..controllers.cable import usb_cable_message
 from ..controllers.controller import Controller, is_connected
 from ..controllers.descriptions import description_of
 from ..controllers.missing_input_node import lacks_input_node
+from ..controllers.stability import stability
 from .device_limit import relayed_devices
 from .eviction_after_device_change import reason_to_evict
 
@@ -45,11 +46,13 @@ def input_ready(world: World, controller: Controller) -> Condition:
         if world.relay_state(controller.address).on_usb:
             message = usb_cable_message(world, controller)
             return condition("InputReady", False, Reason.ON_USB_CABLE, message)
+        fault = stability(world, controller)
         message = (
             "The device is connected, but has no device file. The operator ends the connection; if"
-            ' it stays off then, press a button. If this lasts, run "dmesg" on node'
-            f" {world.node} to see why its driver has failed."
+            " it stays off then, press a button. "
         )
+        dmesg = f'If this lasts, run "dmesg" on node {world.node} to see why its driver has failed.'
+        message += fault.message if fault else dmesg
         return condition("InputReady", False, Reason.INPUT_NODE_MISSING, message)
     if sends_nothing(world.mirrors(controller.address)):
         message = (
@@ -76,6 +79,8 @@ def input_ready(world: World, controller: Controller) -> Condition:
 
 def _why_no_node(world: World, controller: Controller) -> str:
     """Return the message that says why no input node of a controller is known, and what to do."""
+    if fault := stability(world, controller):
+        return fault.message
     if is_connected(world, controller):
         return "The device has no device files yet. They appear a few seconds after the pairing."
     if _lacks_service_records(controller):

@@ -10,6 +10,7 @@ from ...world import World
 from .battery import last_battery
 from .cable import usb_cable_message
 from .controller import Controller, is_on_cable
+from .stability import flapping_advice
 from .switching_off import is_paused, last_switch_off
 
 _MESSAGES = {
@@ -29,9 +30,7 @@ _MESSAGES = {
     Reason.BOND_REMOVED: "The device has no bond any more. Pair it again.",
     Reason.UNSPECIFIED: "The device is not connected. Press a button to connect it.",
 }
-_FLAPPING = (
-    " The connection has ended three times within a minute. Charge the device, or move it closer."
-)
+_FLAPPING = " The connection has ended three times within a minute."
 # Reasons that stay true until the device connects again, even if the operator restarts.
 _LASTING = frozenset(
     {
@@ -99,7 +98,8 @@ def connected_condition(world: World, controller: Controller) -> Condition:
         return condition("Connected", None, reason, message)
     device = controller.device
     link = world.bluez.links.get((controller.adapter, controller.address))
-    flapping = _FLAPPING if link is not None and link.flapping else ""
+    is_flapping = link is not None and link.flapping
+    flapping = f"{_FLAPPING} {flapping_advice(controller)}" if is_flapping else ""
     if device is not None and device.connected:
         message = f"{_MESSAGES[Reason.CONNECTED]}{flapping}"
         return condition("Connected", True, Reason.CONNECTED, message)

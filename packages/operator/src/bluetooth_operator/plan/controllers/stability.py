@@ -1,0 +1,96 @@
+"""Builds the condition Stable, which remembers a gamepad's fault between its connections.
+
+A gamepad that connects and disconnects in a loop, or whose kernel driver fails, looks like a
+sleeping gamepad most of the time. So the condition stays False until the gamepad has been
+connected, with its input nodes, for a minute. It exists only while it is False, and taints nothing.
+"""
+
+from __future__ import annotations
+
+import re
+
+from bluezclient import classify
+
+from ...claims.input_kind import ANNOUNCED_GAMEPADS, GAMEPAD
+from ...kinds.conditions import Condition, condition
+from ...kinds.reasons import Reason
+from ...world import World
+from .controller import Controller
+from .descriptions import description_of, input_kind_of
+from .missing_input_node import lacks_input_node
+
+STABLE = "Stable"
+_PROVEN_AFTER = 60.0  # seconds
+# The vendor IDs in a modalias, and the names. A clone copies both.
+_XBOX = re.compile("v045E|Xbox", re.IGNORECASE)
+_SWITCH = re.compile("v057Ep200[679]|Pro Controller|Joy-Con", re.IGNORECASE)
+# xpadneo issue 308, Batocera issue 3512.
+_FOR_XBOX = (
+    "Xbox controllers with old firmware do that. Update its firmware with the app Xbox Accessories,"
+    " on Windows or on an Xbox, and pair it again."
+)
+# DanielOgorchock/linux, issues 10, 45 and 51.
+_FOR_CLONE = (
+    "Many gamepads of other makers do not work with Linux in their Switch mode. Choose another mode"
+    " on the gamepad, such as X-input or Android, and pair it again."
+)
+
+
+def stability(world: World, controller: Controller) -> Condition | None:
+    """Return the condition Stable of a gamepad with a fault, or None if it has no fault."""
+    if not _is_gamepad(world, controller) or _has_proven_itself(world, controller):
+        return None
+    is_on_usb = world.relay_state(controller.address).on_usb
+    if lacks_input_node(world, controller.address) and not is_on_usb:
+        message = f"The kernel's driver has failed for it. {_driver_advice(world, controller)}"
+        return condition(STABLE, False, Reason.DRIVER_FAILED, message)
+    peripheral = world.objects.peripherals.get(controller.address)
+    for known in peripheral.status.conditions if peripheral else ():
+        if known.type == STABLE:
+            return known
+    link = world.bluez.links.get((controller.adapter, controller.address))
+    if link is not None and link.flapping and not is_on_usb:
+        message = f"It connects and disconnects again and again. {flapping_advice(controller)}"
+        return condition(STABLE, False, Reason.KEEPS_DISCONNECTING, message)
+    return None
+
+
+def flapping_advice(controller: Controller) -> str:
+    """Return the sentences that say what helps a device whose connections end at once."""
+    model = _model_of(controller)
+    if _XBOX.search(model):
+        return _FOR_XBOX
+    if _SWITCH.search(model):
+        return f'The name of its radio has to start with "Nintendo". {_FOR_CLONE}'
+    return "Charge the device, or move it closer."
+
+
+def _driver_advice(world: World, controller: Controller) -> str:
+    if _SWITCH.search(_model_of(controller)):
+        return _FOR_CLONE
+    return (
+        "If the gamepad has other modes, choose one and pair it again. Otherwise run"
+        f' "dmesg" on node {world.node} to see why.'
+    )
+
+
+def _model_of(controller: Controller) -> str:
+    device = controller.device
+    return f"{device.modalias} {device.name}" if device is not None else ""
+
+
+def _is_gamepad(world: World, controller: Controller) -> bool:
+    """Return whether a device is a gamepad. Remotes make short connections on purpose."""
+    if kind := input_kind_of(world, controller.address):
+        return kind == GAMEPAD
+    known = description_of(controller)
+    is_announced = classify.kind(known.class_of_device, known.appearance) in ANNOUNCED_GAMEPADS
+    return is_announced or bool(_SWITCH.search(_model_of(controller)))
+
+
+def _has_proven_itself(world: World, controller: Controller) -> bool:
+    link = world.bluez.links.get((controller.adapter, controller.address))
+    has_nodes = any(node.connected for node in world.relay_state(controller.address).nodes)
+    if link is None or not (link.connected and has_nodes):
+        return False
+    return world.has_reached(link.since + _PROVEN_AFTER)

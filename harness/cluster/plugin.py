@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from harness import tiers
-from harness.cluster.binaries import build, older, packaged
+from harness.cluster.binaries import build, others, packaged
 from harness.cluster.client import ApiClient
 from harness.cluster.kubectl import Kubectl
 from harness.cluster.node import images, store
@@ -41,6 +41,8 @@ _TIMEOUTS = {"api": 300, "cluster": 600}
 EARLIER_RELEASE = "EARLIER_RELEASE"
 EARLIER_FOLDER = Path("/run/k8s/earlier")
 _WITHOUT_TAINTS = {"DRADeviceTaints": False, "DRADeviceTaintRules": False}
+# From this minor release on, the API server does not start if their gate is switched off.
+_TAINTS_ARE_LOCKED = 38
 _ACCOUNT_TIMEOUT = 60.0
 _RUNNING = pytest.StashKey["ControlPlane"]()
 
@@ -78,14 +80,25 @@ def prepare_guest(
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     """Add the options that choose another cluster for the fixtures of this plugin."""
-    parser.addoption("--kubernetes", choices=older.RELEASES, help="use this older release")
+    parser.addoption("--kubernetes", choices=others.RELEASES, help="use this release instead")
     parser.addoption("--without-device-taints", action="store_true", help="switch their gate off")
 
 
 def binaries(config: pytest.Config) -> Path:
     """Return the folder with the Kubernetes of this test run; see `--kubernetes`."""
     release = config.getoption("kubernetes")
-    return older.binaries(release) if release else build.binaries()
+    if config.getoption("without_device_taints"):
+        release = release_without_taints(release, build.pinned_version())
+    return others.binaries(release) if release else build.binaries()
+
+
+def release_without_taints(wanted: str | None, pinned: str) -> str | None:
+    """Return the release for `--without-device-taints`, or None for the pinned one."""
+    if int((wanted or pinned).split(".")[1]) < _TAINTS_ARE_LOCKED:
+        return wanted
+    if wanted:
+        raise pytest.UsageError(f"Kubernetes {wanted} cannot run without device taints")
+    return "1.36"
 
 
 def chosen(config: pytest.Config) -> dict[str, Any]:

@@ -9,6 +9,7 @@ import base64
 import itertools
 import json
 import re
+import time
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
 from pathlib import Path
@@ -22,6 +23,8 @@ from harness.scenario.waiting import until
 _PORT = 9222
 _WIDTH = 390
 _SECONDS = 240.0
+# A finger needs so many seconds to reach a button. The page ignores a tap on one that just moved.
+_AIMING = 1.5
 # Returns the middle of the first link or button whose label or text begins with some words.
 _FIND = """(() => {
   const all = [...document.querySelectorAll("a, button")];
@@ -64,9 +67,14 @@ class Phone:
 
     async def tap(self, words: str) -> None:
         """Wait for a link or button that begins with these words, and touch it."""
+        place, since = None, 0.0
 
         async def find() -> Any:
-            return await self._evaluate(_FIND % json.dumps(words))
+            nonlocal place, since
+            found = await self._evaluate(_FIND % json.dumps(words))
+            if found != place:
+                place, since = found, time.monotonic()
+            return place if time.monotonic() - since > _AIMING else None
 
         point = await until(words, find, bool, logs=self._logs, seconds=_SECONDS)
         await self.call("Input.dispatchTouchEvent", type="touchStart", touchPoints=[point])

@@ -607,7 +607,7 @@ async def test_a_request_that_cannot_succeed_says_why(gamepad: Scenario) -> None
 REFUSED: dict[str, tuple[Mapping[str, Any], str]] = {
     "no-class": (
         {"inputs": []},
-        "must name at least one class, or be left out for all; accepted: accelerometer, joystick",
+        "the inputs of the DeviceClass apply, or else all; accepted: accelerometer, joystick",
     ),
     "unknown-class": (
         {"inputs": ["gamepad"]},

@@ -110,7 +110,7 @@ def assert_migrated(kubectl):
 def test_it_prints_its_plan_saves_a_backup_and_copies_each_layout(kubectl, plugin, tmp_path):
     before, originals = versions(kubectl), entries(kubectl, go_operator.NAMESPACE)
     assert f"Copy the key of {PAD} to Secret bluetooth-system/" in plugin("migrate", "--dry-run")
-    assert "add --yes" in plugin("migrate", status=3)
+    assert re.search("(?s)spec.modules.*add --yes", plugin("migrate", status=3))
     assert "same names" in plugin("migrate", "--yes", "-n", go_operator.NAMESPACE, status=2)
     assert "Choose another folder" in plugin("migrate", "--yes", "--backup=missing", status=1)
     assert "has liken's Go operator. Take" in plugin("doctor", status=3)

@@ -539,7 +539,7 @@ def has_its_new_pod(deployment):
     if status.get("observedGeneration") != deployment["metadata"]["generation"]:
         return False
     conditions = {condition["type"] for condition in status.get("conditions", ())}
-    is_updated = status.get("updatedReplicas") == deployment["spec"]["replicas"]
+    is_updated = status.get("updatedReplicas", 0) == deployment["spec"]["replicas"]
     return is_updated or "ReplicaFailure" in conditions or deployment["spec"].get("paused")
 
 

@@ -236,6 +236,47 @@ def with_claim(name, field="resourceClaimTemplateName"):
     return {"containers": [container], "resourceClaims": [{"name": "own", field: name}]}
 
 
+def test_beside_a_gpu_the_printed_patch_works_with_kustomize_and_use_says_what_an_apply_loses(
+    home, tmp_path
+):
+    gpu = {"name": "gpu", "resourceClaimTemplateName": "gpu"}
+    app = {"name": "app", "image": "x", "resources": {"claims": [{"name": "gpu"}]}}
+    item = workload(containers=[{"name": "a-proxy", "image": "x"}, app], resourceClaims=[gpu])
+    item["spec"]["replicas"] = 0
+    home.apply(item)
+    home.publish(on="hand")
+    printed = home.plugin("use", "game", "-o=yaml")
+    patch = re.search(r"(?ms)^# apiVersion: apps/v1.*", printed)[0]
+    lines = (line[2:] for line in patch.splitlines() if line.startswith("# "))
+    (tmp_path / "patch.yaml").write_text("\n".join(lines))
+    (tmp_path / "game.yaml").write_text(json.dumps(item))
+    (tmp_path / "kustomization.yaml").write_text(
+        "{resources: [game.yaml], patches: [{path: patch.yaml}]}"
+    )
+    stored = json.loads(home.kubectl("apply", "-k", str(tmp_path), "--dry-run=server", "-o=json"))
+    spec = stored["spec"]["template"]["spec"]
+    assert [entry["name"] for entry in spec["resourceClaims"]] == ["gpu", "bluetooth"]
+    assert [found["resources"].get("claims") for found in spec["containers"]] == [
+        None,
+        [{"name": "gpu"}, {"name": "bluetooth"}],
+    ]
+    assert "takes the controllers away" in home.plugin("use", "game", "--dry-run")
+
+
+@pytest.mark.newer_kubernetes("MutatingAdmissionPolicy")
+@pytest.mark.parametrize(("named", "holder"), [("x11", "x11"), ("setup", "main"), ("", "main")])
+def test_the_annotation_can_name_a_sidecar_but_no_init_container_that_ends(home, named, holder):
+    initial = [
+        {"name": "setup", "image": "x"},
+        {"name": "x11", "image": "x", "restartPolicy": "Always"},
+    ]
+    annotations = {f"{DRIVER}/claim": "t", f"{DRIVER}/container": named}
+    pod = json.dumps(pod_with(annotations, initContainers=initial))
+    stored = json.loads(home.kubectl("create", "--dry-run=server", "-o=json", "-f=-", stdin=pod))
+    containers = (*stored["spec"]["containers"], *stored["spec"]["initContainers"])
+    assert [found["name"] for found in containers if found["resources"].get("claims")] == [holder]
+
+
 def test_use_hidraw_overrides_a_narrow_class_until_a_use_without_it(home):
     narrow = {"inputs": ["joystick"], "axes": {"ABS_X": {"flat": 8}}, "feedback": []}
     spec = {"config": [{"opaque": {"driver": DRIVER, "parameters": narrow}}]}

@@ -102,7 +102,7 @@ class ClassicModelPeer(ClassicHidPeer):
     def _output(self, message: bytes) -> None:
         # The first byte of the message is the HIDP header.
         reply = self.firmware.answer(message[1:], self.state)
-        if reply and not self.is_deaf:
+        if reply and not (self.is_deaf or self.settings.get("never_answers")):
             self.hid.send_data(reply)
 
     def _get_report(self, number: int, report_type: int, size: int) -> Any:

@@ -68,7 +68,7 @@ class BuildError(RuntimeError):
 
 def kubernetes_version(go_mod: str) -> str:
     """Return the version of Kubernetes that a go.mod requires, such as `v1.37.2`."""
-    match = re.search(r"^\s*k8s\.io/kubernetes (v[0-9.]+)$", go_mod, re.MULTILINE)
+    match = re.search(r"^\s*k8s\.io/kubernetes (v[0-9.]+(?:-\w+\.\d+)?)$", go_mod, re.MULTILINE)
     if match is None:
         raise BuildError("go.mod requires no release of k8s.io/kubernetes")
     return match[1]
@@ -88,7 +88,7 @@ def flags(version: str) -> tuple[str, ...]:
     The flags set the version, without which the components report v0.0.0 and refuse each other. No
     package is compiled with debugging information, and `_GENERATED` is compiled without inlining.
     """
-    major, minor, _ = version.removeprefix("v").split(".")
+    major, minor, *_ = version.removeprefix("v").split(".")
     variables = {"gitVersion": version, "gitMajor": major, "gitMinor": minor}
     settings = " ".join(
         f"-X {_VERSION_PACKAGE}.{name}={value}" for name, value in variables.items()
@@ -156,19 +156,20 @@ def soonest_binaries(log: Log = to_stderr) -> Path:
     return cache.entry(_entry(), lambda folder: compile_into(folder, log))
 
 
-def _version() -> str:
+def pinned_version() -> str:
+    """Return the version that controlplane/go.mod requires, such as `v1.37.2`."""
     return kubernetes_version((SOURCE / "go.mod").read_text())
 
 
 def _entry() -> str:
     """Return the name of the cache entry for the Kubernetes release that go.mod requires."""
     sources = [SOURCE / name for name in ("go.mod", "go.sum", "main.go")]
-    return f"controlplane-{cache.key(*sources, *flags(_version()))}"
+    return f"controlplane-{cache.key(*sources, *flags(pinned_version()))}"
 
 
 def _download_official(folder: Path, log: Log) -> bool:
     """Download the official programs, and return whether that was possible."""
-    with Progress(f"official Kubernetes {_version()}", log, _INTERVAL) as progress:
+    with Progress(f"official Kubernetes {pinned_version()}", log, _INTERVAL) as progress:
         try:
             release.download(folder, progress)
         except release.UnavailableError as error:
@@ -222,6 +223,15 @@ def tidy(source: Path, log: Log = to_stderr) -> None:
     with Progress(f"modules of {source.name}", log) as progress:
         go = _find_go(required_go((source / "go.mod").read_text()), progress)
         _go([go, "mod", "tidy"], source, lambda _line, _count: None)
+
+
+def go_mod_of(release: str, log: Log = to_stderr) -> str:
+    """Return the go.mod of a Kubernetes release, such as 1.38.0; raises `BuildError`."""
+    with Progress(f"go.mod of Kubernetes {release}", log) as progress:
+        go = _find_go(required_go((SOURCE / "go.mod").read_text()), progress)
+        command = ("list", "-m", "-f={{.GoMod}}", f"k8s.io/kubernetes@v{release}")
+        *_, path = _go([go, *command], cache.home(), lambda _line, _count: None)
+    return Path(path).read_text()
 
 
 def _find_go(required: tuple[int, ...], progress: Progress) -> Path:

@@ -217,8 +217,8 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
     _add_preset_options(command)
     text = (
         "the container that gets the controllers; the default is the container that already"
-        " has them, else kubectl's default container, else the one that is named after the"
-        " workload, else the first"
+        " has them, else kubectl's default container, else the one that seems to read"
+        " the input"
     )
     add("--container", default="", metavar="NAME", help=text)
     _add_class_option(command)
@@ -233,6 +233,11 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
         " first gamepad that is switched on becomes player 1"
     )
     add("--fixed-order", action="store_true", help=text)
+    text = (
+        "name the gamepads /dev/input/js0, js1 and so on, for a program that opens only these"
+        " paths; Chromium then finds no gamepad"
+    )
+    add("--js0", action="store_true", help=text)
     add(
         "--end-after",
         type=argument_types.duration,

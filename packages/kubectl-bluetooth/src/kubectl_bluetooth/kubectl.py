@@ -200,9 +200,12 @@ class Kubectl:
     def _start(self, *arguments: str, stdin: int | None) -> subprocess.Popen[str]:
         # What follows "--" belongs to the command of `kubectl exec`.
         end = arguments.index("--") if "--" in arguments else len(arguments)
+        # kubectl takes the last --namespace, which would be the user's instead of the caller's.
+        has_own = any(word.startswith("--namespace=") for word in arguments[:end])
+        options = self.without_namespace()._options if has_own else self._options
         try:
             return subprocess.Popen(
-                ["kubectl", *arguments[:end], *self._options, *arguments[end:]],
+                ["kubectl", *arguments[:end], *options, *arguments[end:]],
                 stdin=stdin,
                 stdout=subprocess.PIPE,
                 stderr=subprocess.PIPE,

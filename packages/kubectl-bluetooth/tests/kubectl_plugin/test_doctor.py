@@ -12,15 +12,17 @@ from kubectl_bluetooth import printed_commands, problem
 from kubectl_bluetooth.devices import listing
 from kubectl_bluetooth.devices.claim_command import device_class
 from kubectl_bluetooth.doctor import cluster as checks
-from kubectl_bluetooth.doctor import devices
+from kubectl_bluetooth.doctor import devices, host_bus
 from kubectl_bluetooth.doctor.cluster import adapters
 from kubectl_bluetooth.doctor.command import doctor
 from kubectl_bluetooth.doctor.summary import summary
-from kubectl_bluetooth.shared.finding import Finding
+from kubectl_bluetooth.kubectl import Kubectl
+from kubectl_bluetooth.shared.finding import Finding, Unchecked
 from kubectl_bluetooth.shared.objects import Peripheral
 from kubectl_bluetooth.terminal import Terminal
 
 from .conftest import OBJECTS, RecordedKubectl, objects, refused
+from .household import App, household
 
 KUBELET = "kubernetes_build_info{} 1\n"
 BUILD = 'kubernetes_build_info{{git_version="v1.{0}.3",major="1",minor="{0}"}} 1\n'
@@ -223,9 +225,8 @@ def test_what_the_user_may_not_read_is_not_visible(
     assert doctor(cluster, terminal, "") == problem.OK
     first, *others = capsys.readouterr().out.splitlines()
     assert first == "ok: Kubernetes v1.37.1"
-    assert (
-        len(others) == len(checks.CHECKS) + 5
-    )  # RBAC, keys elsewhere, pods, their files, the page
+    more = ("RBAC", "keys elsewhere", "pods", "their files", "the page", "the nodes")
+    assert len(others) == len(checks.CHECKS) + len(more)
     assert all(line.startswith("not visible here: ") for line in others)
 
 
@@ -246,6 +247,7 @@ REFERENCE = Finding("not visible here", "The feature gate.", "kubectl bluetooth 
             {"findings": [asdict(BLOCKED), asdict(REFERENCE)]},
             "problem: node desk: The radio hci0 is blocked by rfkill.",
         ),
+        (refused("NotFound"), "problem: node desk: Its checks could not run."),
         (refused("Forbidden"), "not visible here: node desk: Error from server (Forbidden)"),
     ],
 )
@@ -287,6 +289,64 @@ def test_a_status_is_not_believed_when_no_operator_keeps_it_current(
     }
     doctor(RecordedKubectl(answers), terminal, "")
     assert f"{status}: {kind.lower()} it" in capsys.readouterr().out
+
+
+def test_the_summary_names_a_check_that_could_not_run():
+    found = [Finding("ok", "fine"), Unchecked.of("node desk", "forbidden")]
+    _, sentence = summary(found, [], [])
+    assert sentence.startswith("1 other checks have passed, and 1 could not be made from here.")
+    assert "These could not run: node desk." in sentence
+
+
+def test_the_users_namespace_does_not_replace_that_of_a_request(monkeypatch):
+    started = []
+    monkeypatch.setattr("subprocess.Popen", lambda command, **_: started.append(command))
+    Kubectl("--namespace=games")._start("exec", "op", "--namespace=ours", "--", "sh", stdin=None)
+    assert [word for word in started[0] if "namespace" in word] == ["--namespace=ours"]
+
+
+@pytest.mark.parametrize(
+    ("pads", "apps", "command"),
+    [
+        ("red", {}, "kubectl bluetooth use deployment/NAME --players 4"),
+        ("red:off", {}, ""),
+        ("red:shared", {}, ""),
+        ("red", {"game": App(has="red")}, ""),
+    ],
+)
+def test_under_a_pad_that_is_on_and_free_stands_the_command_that_gives_it_away(pads, apps, command):
+    (item,) = household(pads, **apps).peripherals.values()
+    (finding,) = devices.findings([Peripheral.parse(item)], None)
+    assert finding.command == command
+
+
+@pytest.mark.parametrize("pads", ["red", "red:off"])
+def test_a_pad_that_is_not_stable_is_a_warning_in_doctor_and_list(pads):
+    (item,) = household(pads).peripherals.values()
+    fault = {"type": "Stable", "status": "False", "reason": "KeepsDisconnecting", "message": "Fix."}
+    item["status"]["conditions"].append(fault)
+    known = [Peripheral.parse(item)]
+    for (finding,) in (devices.findings(known, None), listing.problems(known)):
+        assert (finding.status, finding.text.endswith("Fix.")) == ("warning", True)
+
+
+@pytest.mark.parametrize(
+    ("image", "path", "volumes", "warns"),
+    [
+        ("ghcr.io/home-assistant/home-assistant:stable", "/run/dbus", [], True),
+        ("theengs/gateway-theengs", "/var/run/dbus/system_bus_socket", [], True),
+        ("ghcr.io/home-assistant/home-assistant", "/run/dbus", [{"name": "host-bus"}], False),
+        ("ghcr.io/home-assistant/home-assistant", "/config", [], False),
+        ("quay.io/prometheus/node-exporter", "/run/dbus", [], False),
+        ("ghcr.io/bluetooth-fans/avahi", "/run/dbus", [], False),
+    ],
+)
+def test_a_pod_that_looks_for_bluetooth_on_the_nodes_bus_is_warned(image, path, volumes, warns):
+    container = {"name": "it", "image": image, "volumeMounts": [{"name": "v", "mountPath": path}]}
+    pod = {"containers": [container], "volumes": [{"name": "v", "hostPath": {"path": path}}]}
+    operator = {"spec": {"nodeName": "den", "volumes": volumes}}
+    found = host_bus.findings(household("red", home=App(has="red", pod=pod)), [operator])
+    assert ["host-bus" in finding.text for finding in found] == [True] * warns
 
 
 def test_a_problem_changes_the_exit_status(terminal: Terminal) -> None:

@@ -77,6 +77,16 @@ def test_a_paired_device_ends_with_a_claim_on_stdout(
     assert not [call for call in cluster.calls if call.startswith("delete")]
 
 
+def test_a_pad_whose_driver_has_failed_is_no_success(terminal):
+    failed = copy.deepcopy(READY)
+    failed["status"]["inputs"] = []
+    fault = {"type": "Stable", "status": "False", "reason": "DriverFailed", "message": "Its mode."}
+    failed["status"]["conditions"].append(fault)
+    cluster = kubectl(REQUESTS["Paired Paired"], **{"get peripherals": failed})
+    with pytest.raises(problem.Problem, match=r"is paired, but does not work\. Its mode\."):
+        pair(cluster, terminal, Options(adapter=RADIO))
+
+
 @pytest.mark.parametrize(
     ("reason", "advice"), [("Expired NotApproved", True), ("Failed DeviceNotOwned", False)]
 )

@@ -16,7 +16,7 @@ from ..kubectl import Kubectl, KubectlError, Object
 from ..migrate import go_operator
 from ..shared import authorization
 from ..shared.diagnosis.selector_mismatch import could_select_paired_device
-from ..shared.finding import Finding
+from ..shared.finding import Finding, Unchecked
 from ..shared.objects import ADAPTERS, GROUP, PERIPHERALS, Condition, Peripheral
 from ..shared.reasons import CONNECTED_BY_CABLE
 from ..shared.text import readable
@@ -64,7 +64,7 @@ def run_check(kubectl: Kubectl, check: Check) -> list[Finding]:
         answer = kubectl.run("get", *check.arguments)
     except KubectlError as error:
         if error.reason != "NotFound":
-            return [Finding("not visible here", f"{check.topic}: {error}")]
+            return [Unchecked.of(check.topic, error)]
         answer = "{}"
     return list(check.decide(answer))
 
@@ -74,7 +74,7 @@ def who_may_read_keys(kubectl: Kubectl) -> Finding:
     try:
         review = kubectl.create(authorization.REVIEW)
     except KubectlError as error:
-        return Finding("not visible here", f"Who may read the keys: {error}")
+        return Unchecked.of("Who may read the keys", error)
     if review["status"]["allowed"]:
         return Finding("problem", authorization.EXPLANATION, authorization.REMEDY)
     return Finding("ok", "An account without rights cannot read Secrets.")

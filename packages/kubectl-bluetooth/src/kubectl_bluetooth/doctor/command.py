@@ -11,13 +11,13 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, replace
 
 from .. import read_cluster
-from ..kubectl import Kubectl, KubectlError
+from ..kubectl import Kubectl, KubectlError, Object
 from ..problem import OK, UNFINISHED
-from ..shared.finding import Finding
+from ..shared.finding import Finding, Unchecked
 from ..shared.objects import PERIPHERALS, Peripheral
 from ..terminal import Terminal
 from ..terminal.output import write
-from . import devices, leftover_device_files
+from . import devices, host_bus, leftover_device_files
 from .cluster import checks, kubernetes, run_check, who_may_read_keys
 from .keys_in_other_namespaces import find_keys_elsewhere
 from .nodes import on_node, running_operators
@@ -49,12 +49,15 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str, *, shows_all: bool
             findings += found
         findings += about_keys
         peripherals = _peripherals(kubectl)
-        of_household = [*devices.findings(peripherals, served), *_workloads(kubectl)]
+        of_household = [*devices.findings(peripherals, served), *_workloads(kubectl, pods or [])]
         findings += of_household
         findings += leftover_device_files.findings(kubectl.without_namespace())
         findings += of_the_page(kubectl.without_namespace())
         for found in pool.map(lambda pod: on_node(kubectl, pod), pods or ()):
             findings += found
+    if pods is None:
+        cause = "The pods of the operator cannot be listed."
+        findings.append(Unchecked.of("The nodes", cause))
     if output:
         terminal.ready()
         findings = [
@@ -78,12 +81,13 @@ def _peripherals(kubectl: Kubectl) -> list[Peripheral]:
         return []
 
 
-def _workloads(kubectl: Kubectl) -> list[Finding]:
+def _workloads(kubectl: Kubectl, operators: list[Object]) -> list[Finding]:
     """Read the cluster, and return the findings about the workloads that use controllers."""
     try:
-        return of_workloads(read_cluster.read(kubectl, kubectl.namespace))
+        cluster = read_cluster.read(kubectl, kubectl.namespace)
     except KubectlError as error:
-        return [Finding("not visible here", f"Pods and their claims: {error}")]
+        return [Unchecked.of("Pods and their claims", error)]
+    return [*of_workloads(cluster), *host_bus.findings(cluster, operators)]
 
 
 def _print(terminal: Terminal, findings: list[Finding]) -> None:

@@ -20,7 +20,7 @@ def findings(peripherals: Sequence[Peripheral], served: Collection[str] | None) 
     `served`, the nodes with a running operator.
     """
     return [
-        verdict(known) or Finding("ok", _description(known))
+        verdict(known) or Finding("ok", _description(known), _command(known))
         for known in peripherals
         if known.ready.status == "True" and (served is None or known.node in served)
     ]
@@ -34,6 +34,14 @@ def _description(known: Peripheral) -> str:
         return f"{known} is {known.state}, and {', '.join(known.users)} has it{player}."
     owner = "only the node has it" if known.is_shared else "no program has it"
     return f"{known} is {known.state}, and {owner}."
+
+
+def _command(known: Peripheral) -> str:
+    """Return the command that gives a device to a program, if it is on and nothing has it."""
+    if known.connected.status != "True" or not known.inputs or known.users or known.is_shared:
+        return ""
+    selection = "--players 4" if known.is_gamepad else known.address
+    return f"kubectl bluetooth use deployment/NAME {selection}"
 
 
 def without_claim(cluster: Cluster) -> Iterator[Finding]:

@@ -6,7 +6,7 @@ import json
 from collections.abc import Iterator
 
 from ..kubectl import Kubectl, KubectlError, Object
-from ..shared.finding import Finding
+from ..shared.finding import Finding, Unchecked
 
 # The exit status 3 means that a check has found a problem. The shell turns it into 0, because
 # kubectl would report it as an error.
@@ -32,7 +32,9 @@ def on_node(kubectl: Kubectl, pod: Object) -> list[Finding]:
     try:
         answer = kubectl.run("exec", *arguments, "--", "sh", "-c", _ON_NODE)
     except KubectlError as error:
-        return [Finding("not visible here", f"node {node}: {error}")]
+        if error.reason == "Forbidden" or "is forbidden" in str(error):
+            return [Unchecked.of(f"node {node}", error)]
+        return [Finding("problem", f"node {node}: Its checks could not run. {error}")]
     return list(node_findings(node, answer))
 
 

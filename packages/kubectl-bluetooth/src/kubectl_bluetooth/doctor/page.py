@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from ..kubectl import Kubectl, KubectlError, Object
 from ..page.address import address, found
 from ..shared.diagnosis.cluster import Workload
-from ..shared.finding import Finding
+from ..shared.finding import Finding, Unchecked
 from ..shared.login_secret import NAMESPACE
 from ..shared.objects import ADAPTERS, GROUP
 from ..workloads import page_rights
@@ -40,7 +40,7 @@ def findings(kubectl: Kubectl) -> list[Finding]:
             *_grants(kubectl, settings),
         ]
     except KubectlError as error:
-        return [Finding("not visible here", f"The web page: {error}")]
+        return [Unchecked.of("The web page", error)]
     return result or [Finding("ok", f"The web page is ready at {url}.")]
 
 

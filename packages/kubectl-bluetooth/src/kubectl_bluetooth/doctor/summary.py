@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ..shared.finding import Finding
+from ..shared.finding import Finding, Unchecked
 from ..shared.objects import Peripheral
 
 
@@ -36,6 +36,8 @@ def summary(
     text = f"{hidden['ok']} other checks have passed"
     if unknown := hidden["not visible here"]:
         text += f", and {unknown} could not be made from here"
+    if topics := [finding.topic for finding in findings if isinstance(finding, Unchecked)]:
+        text += f". These could not run: {', '.join(topics)}"
     return sorted(
         once, key=lambda finding: order.index(finding.status)
     ), f"{text}. --all shows them."

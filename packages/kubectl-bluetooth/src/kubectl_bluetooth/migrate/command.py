@@ -27,6 +27,13 @@ If programs read the status or the metrics of
 the Go operator, as liken's media-operator does, add the component liken-status or the Helm value
 likenStatus. For liken's audio-operator, add trusted-sound-server or trustedSoundServer."""
 
+# liken loads only the modules that a Machine lists, and the Go operator can work without these.
+_MODULES = (
+    "Before you go on, add these kernel modules to spec.modules of each Machine with a radio: uhid,"
+    " uinput, hid_generic, joydev, and the drivers of your gamepads, such as hid_playstation."
+    " Without uhid and uinput, this operator cannot start."
+)
+
 
 def migrate(kubectl: Kubectl, terminal: Terminal, *, dry_run: bool, yes: bool, backup: Path) -> int:
     """Stop liken's Go operator, and copy its keys into this operator's Secrets.
@@ -107,6 +114,8 @@ def _print_plan(terminal: Terminal, found: Found, planned: list[Step]) -> None:
         terminal.result(f"{number:2}. {text}.")
     for note in notes(found):
         terminal.result(note, "bold")
+    if any(stops(found)):
+        terminal.say(_MODULES, "bold")
 
 
 def _save(terminal: Terminal, found: Found, folder: Path) -> None:

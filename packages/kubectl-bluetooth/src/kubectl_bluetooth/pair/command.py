@@ -105,10 +105,14 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     if not (is_speaker or paired.has_input):
         terminal.say(f"{paired.label} is paired. {claim_command.NO_INPUT}")
         return OK
+    if not is_speaker:
+        terminal.wait()
+        paired = next_step.wait_for_inputs(kubectl, paired)
+        if failure := next_step.failure_of(paired):
+            raise Problem(f"{paired.label} is paired, but does not work. {failure}", UNFINISHED)
     if sys.stdout.isatty() and not is_speaker:
         terminal.say(f"{paired.label} is paired.")
-        known = next_step.wait_for_inputs(kubectl, paired)
-        return next_step.suggest_next_step(kubectl, terminal, known, may_ask=may_ask)
+        return next_step.suggest_next_step(kubectl, terminal, paired, may_ask=may_ask)
     manifest = claim_command.claim(paired, namespace=kubectl.namespace, is_speaker=is_speaker)
     terminal.say(f"{speakers.ADVICE if is_speaker else 'This claim gives the device to a pod:'}\n")
     claim_command.print_yaml(kubectl, terminal, manifest)

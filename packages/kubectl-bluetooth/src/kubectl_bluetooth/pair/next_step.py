@@ -21,7 +21,8 @@ from ..terminal import Terminal
 from ..workloads import selection_change
 
 # The operator learns the kind of a device when its input nodes appear, just after the pairing.
-_KIND_KNOWN_WITHIN = 10.0  # seconds
+# After ten seconds without them, it reports that the driver has failed.
+_KIND_KNOWN_WITHIN = 20.0  # seconds
 _INTERVAL = 1.0  # seconds
 _RESTART_TIMEOUT = 120  # seconds
 
@@ -29,13 +30,24 @@ _RESTART_TIMEOUT = 120  # seconds
 def wait_for_inputs(kubectl: Kubectl, paired: Peripheral) -> Peripheral:
     """Poll a newly paired device until its input classes, such as joystick, are known. Return it.
 
-    The wait ends after ten seconds, or as soon as the device is not connected.
+    The wait ends early if the device is not connected, or if the operator reports a fault.
     """
     end = time.monotonic() + _KIND_KNOWN_WITHIN
     while not paired.inputs and paired.connected.status == "True" and time.monotonic() < end:
+        if failure_of(paired):
+            break
         time.sleep(_INTERVAL)
         paired = find(kubectl, paired.name)
     return paired
+
+
+def failure_of(paired: Peripheral) -> str:
+    """Return why a newly paired device has delivered no input, if the operator knows a fault."""
+    if paired.inputs:
+        return ""
+    if paired.stable.status == "False":
+        return paired.stable.message
+    return paired.ready.message if paired.ready.reason == "InputNodeMissing" else ""
 
 
 def suggest_next_step(

@@ -18,3 +18,17 @@ class Finding:
     text: str
     # A shell command that solves the problem or shows more about it. Empty if there is none.
     command: str = ""
+
+
+class Unchecked(Finding):
+    """The result of a check that could not run. Its text begins with the name of the check."""
+
+    @classmethod
+    def of(cls, topic: str, cause: object) -> Unchecked:
+        """Return the finding for the check `topic`."""
+        return cls("not visible here", f"{topic}: {cause}")
+
+    @property
+    def topic(self) -> str:
+        """The name of the check, such as "Feature gates"."""
+        return self.text.partition(": ")[0]

@@ -130,6 +130,8 @@ class Peripheral:
     own_name: str = ""
     # Whether `spec.useCable` lets pods get the input of the device over a USB cable.
     may_use_cable: bool = False
+    # The condition Stable, which a gamepad has from a fault until it has worked for a minute.
+    stable: Condition = Condition()
 
     @classmethod
     def parse(cls, item: Object) -> Self:
@@ -167,6 +169,7 @@ class Peripheral:
             status.get("player"),
             readable(reported or ""),
             spec.get("useCable", False),
+            Condition.of(item, "Stable"),
         )
 
     def __str__(self) -> str:

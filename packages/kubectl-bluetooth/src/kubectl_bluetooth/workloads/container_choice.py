@@ -5,7 +5,9 @@ from __future__ import annotations
 from ..kubectl import Object
 from ..problem import USAGE, Problem
 from ..shared.diagnosis.cluster import CONTAINER_ANNOTATION, Workload, annotations_of
-from ..shared.diagnosis.programs import DEFAULT_CONTAINER, container_named_after
+from ..shared.diagnosis.input_reader import guess_reader
+from ..shared.diagnosis.pod_containers import containers_of
+from ..shared.diagnosis.programs import DEFAULT_CONTAINER
 from ..shared.workloads import OWN_CLAIM
 
 
@@ -14,28 +16,24 @@ def container_of(item: Object, wanted: str, stated_before: str = "") -> Object:
 
     The first of these that exists is chosen: the container `wanted`, the container that the pods'
     annotation names or that already uses the claim, the container `stated_before` from an earlier
-    `use --container`, kubectl's default container, the container that is named after the workload,
-    and the first container. Raises Problem if `wanted` is given and does not exist.
+    `use --container`, kubectl's default container, and the container that probably reads the input.
+    Raises Problem if `wanted` is given and does not exist.
     """
     pod = item["spec"]["template"]
-    names = [container["name"] for container in pod["spec"]["containers"]]
-    if wanted and wanted not in names:
-        raise Problem(f"There is no container {wanted}. These exist: {', '.join(names)}.", USAGE)
+    containers = {container["name"]: container for container in containers_of(item)}
+    if wanted and wanted not in containers:
+        names = ", ".join(containers)
+        raise Problem(f"There is no container {wanted}. These exist: {names}.", USAGE)
     annotations = annotations_of(pod)
     preferred = (
         wanted,
         annotations.get(CONTAINER_ANNOTATION),
-        *(
-            container["name"]
-            for container in pod["spec"]["containers"]
-            if OWN_CLAIM in claim_names(container)
-        ),
+        *(name for name, container in containers.items() if OWN_CLAIM in claim_names(container)),
         stated_before,
         annotations.get(DEFAULT_CONTAINER),
-        container_named_after(Workload.of(item), names),
+        guess_reader(Workload.of(item), pod["spec"]),
     )
-    chosen = next((name for name in preferred if name in names), names[0])
-    return dict(pod["spec"]["containers"][names.index(chosen)])
+    return dict(next(containers[name] for name in preferred if name in containers))
 
 
 def claims_of_container(container: Object) -> list[Object]:

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 
 from ..kubectl import Kubectl, KubectlError, Object
 from ..shared.diagnosis.cluster import annotations_of
+from ..shared.diagnosis.pod_containers import containers_of, in_their_lists
 from ..shared.diagnosis.privilege import (
     ADDED,
     HIDAPI,
@@ -58,7 +59,8 @@ def patch(item: Object, container: str) -> Object:
     if present != container:
         entries = ((present, WITHOUT_HIDAPI), (container, HIDAPI_OFF))
         containers = [{"name": name, "env": [entry]} for name, entry in entries if name]
-        result["spec"] = {"template": {"spec": {"containers": containers}}}
+        lists = in_their_lists(item["spec"]["template"]["spec"], containers)
+        result["spec"] = {"template": {"spec": lists}}
     return result
 
 
@@ -67,7 +69,7 @@ def applied(item: Object, container: str) -> Object:
     result = copy.deepcopy(item)
     present = container_with_our_variable(item)
     result["metadata"]["annotations"] = annotations_of(item) | {ADDED: container}
-    for found in result["spec"]["template"]["spec"]["containers"]:
+    for found in containers_of(result):
         if found["name"] == present:
             found["env"].remove(HIDAPI_OFF)
         if found["name"] == container:

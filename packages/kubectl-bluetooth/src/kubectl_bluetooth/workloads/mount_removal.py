@@ -16,9 +16,10 @@ from ..kubectl import Object
 from ..problem import UNFINISHED, Problem
 from ..shared.diagnosis import mount_collisions
 from ..shared.diagnosis.cluster import Controller, Workload, annotations_of
+from ..shared.diagnosis.input_reader import is_privileged
 from ..shared.diagnosis.managers import source_of
 from ..shared.diagnosis.mount_collisions import Collision
-from ..shared.diagnosis.privilege import is_privileged
+from ..shared.diagnosis.pod_containers import containers_of, in_their_lists, running_containers
 from ..shared.objects import GROUP
 from ..shared.text import readable
 
@@ -77,7 +78,8 @@ def removing(item: Object, removed: Sequence[Collision]) -> Object:
         return {}
     spec = item["spec"]["template"]["spec"]
     mounts_of = {
-        container["name"]: container.get("volumeMounts", []) for container in spec["containers"]
+        container["name"]: container.get("volumeMounts", [])
+        for container in running_containers(spec)
     }
     records = {(record.container, record.mount["mountPath"]): record for record in _recorded(item)}
     for collision in removed:
@@ -109,7 +111,7 @@ def restoring(item: Object) -> Object:
         if record.volume not in volumes:
             volumes.insert(record.volume_index, record.volume)
     containers = []
-    for container in spec["containers"]:
+    for container in running_containers(spec):
         own = [record for record in missing if record.container == container["name"]]
         restored = list(container.get("volumeMounts", ()))
         for record in sorted(own, key=lambda record: record.mount_index):
@@ -118,7 +120,7 @@ def restoring(item: Object) -> Object:
             containers.append({"name": container["name"], "volumeMounts": _whole(restored)})
     patch: Object = {"metadata": {"annotations": {REMOVED: None}}}
     if missing:
-        changes = {"containers": containers, "volumes": _whole(volumes)}
+        changes = {**in_their_lists(spec, containers), "volumes": _whole(volumes)}
         patch["spec"] = {"template": {"spec": changes}}
     return patch
 
@@ -138,7 +140,7 @@ def notes_for_undo(item: Object, held: Sequence[Controller]) -> Iterator[str]:
         for record in _missing(item)
         if mount_collisions.shows_input(record.mount, record.volume)
     }
-    for container in item["spec"]["template"]["spec"]["containers"]:
+    for container in containers_of(item):
         if container["name"] in names and not is_privileged(container):
             yield (
                 f"Its container {container['name']} is not privileged, so it cannot open the"
@@ -189,7 +191,7 @@ def _missing(item: Object) -> list[_Removed]:
     volumes = {volume["name"]: volume for volume in spec.get("volumes", ())}
     paths = {
         container["name"]: {mount["mountPath"] for mount in container.get("volumeMounts", ())}
-        for container in spec["containers"]
+        for container in running_containers(spec)
     }
     return [
         record

@@ -11,7 +11,7 @@ from ..devices.claim_command import API_VERSION, DEVICE_CLASS, TOLERATES_SLEEP, 
 from ..devices.hidraw_parameters import HIDRAW, fitted
 from ..kubectl import Object
 from ..shared.diagnosis.cluster import MAX_NAME, Cluster, Workload, digest
-from ..shared.diagnosis.selection import SWITCHED_ON
+from ..shared.diagnosis.selection import JS0, SWITCHED_ON
 from ..shared.diagnosis.selector_mismatch import ATTRIBUTES, AVAILABLE, GAMEPAD, REMOTE
 from ..shared.objects import GROUP, Peripheral
 from ..shared.workloads import LABEL
@@ -54,6 +54,8 @@ class Requirements:
     hidraw: bool = False
     # After how many seconds a controller that is off ends the pod; 0 for never.
     end_after: int = 0
+    # Whether the gamepads are /dev/input/js0, js1 and so on, instead of the node's numbers.
+    js0: bool = field(default=False, kw_only=True)
 
 
 def knows_order_paired(cluster: Cluster) -> bool:
@@ -85,6 +87,8 @@ def _has_every_input_device(cluster: Cluster, attribute: str) -> bool:
 def devices_for(requirements: Requirements) -> Object:
     """Build the `devices` field of a claim: the requests, and the parameters for each request."""
     parts = list(_parts(requirements))
+    if requirements.js0:
+        parts = [(request, _with_js0(parameters)) for request, parameters in parts]
     switches = {"hostUsers": requirements.host_users, "wakePress": requirements.wake_press}
     more = {name: False for name, is_on in switches.items() if not is_on}
     config = [
@@ -92,6 +96,11 @@ def devices_for(requirements: Requirements) -> Object:
         for request, given in parts
     ]
     return {"requests": [request for request, _ in parts], "config": config}
+
+
+def _with_js0(parameters: Object) -> Object:
+    discovery = parameters["discovery"]
+    return parameters | {"discovery": [*discovery, JS0]} if "joydev" in discovery else parameters
 
 
 def template(workload: Workload, requirements: Requirements) -> Object:

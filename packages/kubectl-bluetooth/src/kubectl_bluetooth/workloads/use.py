@@ -22,8 +22,10 @@ from ..shared.diagnosis.cluster import (
     key_of,
 )
 from ..shared.diagnosis.forecast import Forecast
+from ..shared.diagnosis.input_reader import is_privileged
 from ..shared.diagnosis.managers import is_of_helm, manager_of, source_of
 from ..shared.diagnosis.mount_collisions import Collision
+from ..shared.diagnosis.pod_containers import containers_of, is_sidecar, running_containers
 from ..shared.diagnosis.programs import (
     REPLICAS,
     REVISION,
@@ -43,6 +45,7 @@ from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM, template_of
 from ..terminal import Terminal
 from ..terminal.output import to_yaml
 from . import (
+    fixed_paths,
     hidapi_variable,
     hidraw_option,
     mount_removal,
@@ -54,7 +57,7 @@ from . import (
     steps,
     workload_patch,
 )
-from .container_choice import container_of
+from .container_choice import claim_names, container_of
 from .steps import Step
 from .template import Requirements, knows_order_paired, knows_order_switched_on, template
 from .use_arguments import named_controllers, workload_and_devices
@@ -88,6 +91,7 @@ class Options:
     hidraw: bool = False
     end_after: int = 0
     fixed_order: bool = False
+    js0: bool = False
 
 
 @dataclass(frozen=True)
@@ -132,6 +136,7 @@ def use(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
             options.hidraw,
             options.end_after,
             options.fixed_order,
+            options.js0,
         )
     )
     if options.undo and has_selection:
@@ -150,7 +155,7 @@ def use(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     if options.output:
         for note in hidraw_option.notes(cluster, goal.template):
             terminal.say(note)
-        if options.hidraw and privilege.is_privileged(goal.container):
+        if options.hidraw and is_privileged(goal.container):
             terminal.say(next(_warnings(cluster, program, goal, ())).text)
         _print_yaml(kubectl, terminal, goal)
         return OK
@@ -187,6 +192,7 @@ def _goal(
         by_switching_on=knows_order_switched_on(now) and not options.fixed_order,
         hidraw=options.hidraw,
         end_after=options.end_after,
+        js0=options.js0,
     )
     wanted = template(program.workload, requirements)
     if options.hidraw:
@@ -194,33 +200,38 @@ def _goal(
     if options.end_after:
         preflight.refuse_without_taints(kubectl, wanted)
     container = container_of(item, options.container, program.stated_container)
-    wanted["metadata"]["annotations"] = _template_annotations(
-        program, wanted, container["name"], options
-    )
+    if options.js0:
+        fixed_paths.check_js0(wanted, container)
+    wanted["metadata"]["annotations"] = _template_annotations(program, wanted, container, options)
     with_udev = mount_collisions.has_udev_entries(now, PodClaim({}, devices_of(wanted)))
     collisions = mount_collisions.collisions(spec, container, OWN_CLAIM, with_udev=with_udev)
     needs_variable = privilege.needs_variable(now, devices_of(wanted), container)
     is_ours = needs_variable and not hidapi_variable.is_set_by_user(kubectl, item, container)
-    by_annotation = _is_for_annotation(kubectl, item)
+    by_annotation = _is_for_annotation(kubectl, item, container["name"])
     without_hidapi = container["name"] if is_ours else ""
     return _Goal(item, wanted, container, by_annotation, collisions, without_hidapi)
 
 
 def _template_annotations(
-    program: Program, wanted: Object, container: str, options: Options
+    program: Program, wanted: Object, container: Object, options: Options
 ) -> Object:
     """Return the annotations for the claim template `wanted`: its revision, and its container.
 
     The revision marks it as the template that the workload was given last. The container is
-    recorded only if the user has named it, in this call of `use` or an earlier one. A third
-    annotation records --fixed-order.
+    recorded if the user has named it, in this call of `use` or an earlier one. It is also recorded
+    if it was chosen for a mount, which `use` removes. A third annotation records --fixed-order.
     """
     last = program.templates[0] if program.templates else None
     revision = revision_of(last) if last else 0
     is_same = last is not None and key_of(last) == key_of(wanted)
     marks = {REVISION: str(revision if is_same else revision + 1)}
-    if container in (options.container, program.stated_container):
-        marks[CONTAINER_ANNOTATION] = container
+    spec = program.model_pod["spec"]
+    has_mount = mount_collisions.mounts_input(spec, container) or mount_collisions.mounts_udev(
+        spec, container
+    )
+    is_stated = container["name"] in (options.container, program.stated_container)
+    if is_stated or (has_mount and len(running_containers(spec)) > 1):
+        marks[CONTAINER_ANNOTATION] = container["name"]
     if options.fixed_order:
         marks[FIXED_ORDER_ANNOTATION] = "true"
     return marks
@@ -356,14 +367,14 @@ def _warnings(
     item = hidapi_variable.applied(goal.item, goal.without_hidapi)
     spec = item["spec"]["template"]["spec"]
     (container,) = (
-        found for found in spec["containers"] if found["name"] == goal.container["name"]
+        found for found in containers_of(item) if found["name"] == goal.container["name"]
     )
     container = {**container, "volumeMounts": mounts}
     changed = replace(program, item=item, templates=[goal.template])
     return privilege.warnings(now, changed, spec, container, devices_of(goal.template))
 
 
-def _is_for_annotation(kubectl: Kubectl, item: Object) -> bool:
+def _is_for_annotation(kubectl: Kubectl, item: Object, container: str) -> bool:
     """Return whether a workload should get its claim through an annotation on its pods.
 
     That is the case if Helm has installed the workload, because nearly every chart offers a value
@@ -374,6 +385,10 @@ def _is_for_annotation(kubectl: Kubectl, item: Object) -> bool:
         return False
     try:
         kubectl.get("mutatingadmissionpolicybindings", f"claim.{GROUP}")
+        if is_sidecar(item["spec"]["template"]["spec"], container):
+            # The policy of release 0.5.0 would give the claim to the first regular container.
+            policy = kubectl.get("mutatingadmissionpolicies", f"claim.{GROUP}")
+            return "initContainers" in json.dumps(policy["spec"])
     except KubectlError:
         return False
     return True
@@ -458,9 +473,11 @@ def _notes(terminal: Terminal, now: Cluster, program: Program, goal: _Goal) -> I
     if before := now.templates.get(f"{program.workload.namespace}/{template_of(item)}"):
         selections = Selection.of(before), Selection.of(goal.template)
         yield from selection_change.comparison(now, program, *selections)
+    loses_mount = any(collision.covers_device_files for collision in goal.collisions)
+    yield from fixed_paths.notes(before, goal.template, loses_mount=loses_mount)
     yield from hidraw_option.notes(now, goal.template)
     yield from player_order.notes(now, goal.template)
-    containers = item["spec"]["template"]["spec"]["containers"]
+    containers = containers_of(item)
     if others := ", ".join(
         container["name"] for container in containers if container["name"] != chosen
     ):
@@ -468,6 +485,12 @@ def _notes(terminal: Terminal, now: Cluster, program: Program, goal: _Goal) -> I
     for claim in our_claims(now, program.next_pod or {}):
         if claim.name != OWN_CLAIM:
             yield f"It also keeps its claim {claim.name}, which needs controllers of its own."
+    if not goal.by_annotation and set(claim_names(goal.container)) - {OWN_CLAIM}:
+        yield (
+            f"Its container {chosen} has another claim, and tools replace that list as a whole. So"
+            " applying its manifest again takes the controllers away. Add the output of -o yaml to"
+            " the manifest."
+        )
     yield from mount_removal.other_ways_to_input(goal.container)
     if goal.without_hidapi not in ("", privilege.container_with_our_variable(item)):
         yield hidapi_variable.note(chosen) if terminal.is_piped else hidapi_variable.SHORT_NOTE
@@ -562,6 +585,7 @@ def _print_yaml(kubectl: Kubectl, terminal: Terminal, goal: _Goal) -> None:
     change = workload_patch.merged(
         goal.patch_for(plain), hidapi_variable.patch(plain, goal.without_hidapi)
     )
+    change = workload_patch.with_whole_lists(item, change)
     terminal.ready()
     if claim_command.DEVICE_CLASS in json.dumps(goal.template["spec"]) and claim_command.is_missing(
         kubectl, claim_command.DEVICE_CLASS

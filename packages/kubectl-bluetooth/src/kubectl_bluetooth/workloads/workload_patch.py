@@ -9,6 +9,7 @@ from functools import reduce
 from ..kubectl import Object
 from ..problem import USAGE, Problem
 from ..shared.diagnosis.cluster import CONTAINER_ANNOTATION, Workload, annotations_of
+from ..shared.diagnosis.pod_containers import FIELDS, containers_of, in_their_lists
 from ..shared.objects import GROUP
 from ..shared.workloads import CLAIM_ANNOTATION, OWN_CLAIM
 from .container_choice import claim_names, claims_of_container
@@ -28,7 +29,7 @@ def merged(*patches: Object) -> Object:
 def _merged(first: Object, second: Object) -> Object:
     result = dict(first)
     for key, change in second.items():
-        if key == "containers":
+        if key in FIELDS:
             by_name = {container["name"]: container for container in first.get(key, ())}
             by_name |= {
                 container["name"]: by_name.get(container["name"], {}) | container
@@ -46,7 +47,7 @@ def changes_claims(patch: Object) -> bool:
     """Return whether a patch changes the claims of the pods, or the annotation for a claim."""
     pod = patch.get("spec", {}).get("template", {})
     spec = pod.get("spec", {})
-    in_container = any("resources" in container for container in spec.get("containers", ()))
+    in_container = any("resources" in found for field in FIELDS for found in spec.get(field, ()))
     return "metadata" in pod or "resourceClaims" in spec or in_container
 
 
@@ -101,18 +102,36 @@ def without_use(item: Object) -> Object:
     so that the patch can be printed for a manifest.
     """
     pod = item["spec"]["template"]["spec"]
-    containers = [
-        {
-            "name": container["name"],
-            "resources": {
-                "claims": [
-                    claim for claim in claims_of_container(container) if claim["name"] != OWN_CLAIM
-                ]
-            },
+    containers = []
+    for container in containers_of(item):
+        claims = [claim for claim in claims_of_container(container) if claim["name"] != OWN_CLAIM]
+        kept: Object = {
+            key: container[key] for key in ("name", "restartPolicy") if key in container
         }
-        for container in pod["containers"]
-    ]
-    return {**item, "spec": {"template": {"spec": {"containers": containers}}}}
+        containers.append({**kept, "resources": {"claims": claims}})
+    return {**item, "spec": {"template": {"spec": in_their_lists(pod, containers)}}}
+
+
+def with_whole_lists(item: Object, patch: Object) -> Object:
+    """Return a patch for the workload `item` that also works as a patch for kustomize.
+
+    kustomize replaces `resourceClaims` as a whole. It also moves the entries that a patch names to
+    the front of their list, which would change the order in which the init containers run.
+    """
+    present = item["spec"]["template"]["spec"]
+    spec = dict(patch["spec"]["template"].get("spec", {}))
+    if "resourceClaims" in spec:
+        others = [
+            entry for entry in present.get("resourceClaims", ()) if entry["name"] != OWN_CLAIM
+        ]
+        spec["resourceClaims"] = [*others, *spec["resourceClaims"]]
+    for field in FIELDS:
+        changes = {change["name"]: change for change in spec.get(field, ())}
+        if changes and present[field][0]["name"] not in changes:
+            names = (container["name"] for container in present[field])
+            spec[field] = [changes.get(name, {"name": name}) for name in names]
+    template = {**patch["spec"]["template"], **({"spec": spec} if spec else {})}
+    return {**patch, "spec": {**patch["spec"], "template": template}}
 
 
 def _templates(item: Object) -> list[str]:
@@ -141,7 +160,7 @@ def _pod(item: Object, annotations: dict[str, str], template: str, container: st
         if annotations.get(key) != annotations_of(pod).get(key)
     }
     containers = []
-    for present in pod["spec"]["containers"]:
+    for present in containers_of(item):
         if (needs_claim := present["name"] == container) != (OWN_CLAIM in claim_names(present)):
             # A patch replaces this list as a whole.
             claims = [claim for claim in claims_of_container(present) if claim["name"] != OWN_CLAIM]
@@ -152,7 +171,7 @@ def _pod(item: Object, annotations: dict[str, str], template: str, container: st
     existing = next((entry for entry in entries if entry["name"] == OWN_CLAIM), None)
     wanted = {"name": OWN_CLAIM, "resourceClaimTemplateName": template} if template else None
     entry = [] if existing == wanted else [wanted or {"name": OWN_CLAIM, "$patch": "delete"}]
-    spec = {"containers": containers, "resourceClaims": entry}
+    spec = {**in_their_lists(pod["spec"], containers), "resourceClaims": entry}
     return {"spec": {"template": {"metadata": {"annotations": changed}, "spec": spec}}}
 
 

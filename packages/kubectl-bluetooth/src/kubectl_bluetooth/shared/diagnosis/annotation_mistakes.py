@@ -9,6 +9,7 @@ from ..finding import Finding
 from ..objects import GROUP, Object
 from ..workloads import CLAIM_ANNOTATION, OWN_CLAIM
 from .cluster import CONTAINER_ANNOTATION, Workload, annotations_of, claims_of
+from .pod_containers import running_containers
 
 
 def misplaced(item: Object) -> Iterator[Finding]:
@@ -50,7 +51,7 @@ def mistakes(pod: Object) -> Iterator[Finding]:
         yield Finding("problem", text)
     elif (name := annotations.get(CONTAINER_ANNOTATION)) not in (
         None,
-        *(container["name"] for container in pod["spec"]["containers"]),
+        *(container["name"] for container in running_containers(pod["spec"])),
     ):
         yield Finding("problem", f"{CONTAINER_ANNOTATION}: it has no container {name}.", edit)
 

@@ -29,14 +29,15 @@ from .cluster import (
 from .containers import not_running
 from .forecast import Forecast, forecast
 from .gains import Gain, losses
+from .input_reader import likely_readers
 from .managers import manager_of, source_of
 from .mount_collisions import Collision
+from .pod_containers import running_containers
 from .programs import (
     DEFAULT_CONTAINER,
     PodClaim,
     Program,
     allocated_to,
-    container_named_after,
     containers_with,
     is_for_media_bus,
     our_claims,
@@ -284,8 +285,8 @@ def _sidecar(program: Program, pod: Object, holders: Sequence[str]) -> Iterator[
     """Yield a finding if the claim seems to have gone to a sidecar instead of the main container.
 
     That is the case if the first container received the claim only because the user named no
-    container, while another container is named after the workload. `holders` are the names of the
-    containers that use the claim.
+    container, while the mounts or the name of another container show that it reads the input.
+    `holders` are the names of the containers that use the claim.
     """
     names = [container["name"] for container in pod["spec"]["containers"]]
     annotations = annotations_of(pod)
@@ -294,9 +295,10 @@ def _sidecar(program: Program, pod: Object, holders: Sequence[str]) -> Iterator[
     # annotation shows a deliberate choice only on a workload that `use` has not changed.
     if not program.templates:
         stated.add(annotations.get(CONTAINER_ANNOTATION))
-    meant = container_named_after(program.workload, names)
-    if holders != names[:1] or names[0] in stated or meant in ("", names[0]):
+    likely = likely_readers(program.workload, pod["spec"])
+    if holders != names[:1] or names[0] in stated or not likely or names[0] in likely:
         return
+    meant = likely[0]
     text = f"Its container {names[0]} has the controllers, and not the container {meant}."
     annotation = {"metadata": {"annotations": {CONTAINER_ANNOTATION: meant}}}
     command = use_again(program, "--container", meant) or program.workload.patch_command(annotation)
@@ -321,7 +323,7 @@ def _device_files(cluster: Cluster, program: Program) -> Iterator[Finding]:
             if command := use_again(program) if claim.name == OWN_CLAIM else "":
                 yield Finding("problem", f"{text} {needs}, which this command adds:", command)
             else:
-                remedy = "so create it again: docs/how-to/workloads.md."
+                remedy = "so create it again: docs/reference/claims.md."
                 yield Finding("problem", f"{text} {needs}, {remedy}")
 
 
@@ -474,7 +476,7 @@ def _success(cluster: Cluster, program: Program) -> Finding:
         container["name"]
         for pod, claim in _claims(cluster, program.pods)
         for container in containers_with(pod, claim.name)
-        if len(pod["spec"]["containers"]) > 1
+        if len(running_containers(pod["spec"])) > 1
     }
     place = f" The claim is in its container {' and '.join(sorted(holders))}." if holders else ""
     return Finding("ok", f"It has {listed}.{place}")

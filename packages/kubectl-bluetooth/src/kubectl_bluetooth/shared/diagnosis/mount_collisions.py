@@ -16,6 +16,7 @@ from dataclasses import dataclass, replace
 
 from ..objects import Object
 from .cluster import Cluster
+from .pod_containers import in_their_lists, running_containers
 from .programs import PodClaim, has_discovery
 
 LOSS = (
@@ -90,13 +91,23 @@ def shows_input(mount: Object, volume: Object) -> bool:
     return _contains(_INPUT, _host_path(mount, volume))
 
 
+def mounts_input(spec: Object, container: Object) -> bool:
+    """Return whether a container mounts the node's /dev/input, or something in that folder."""
+    return mounts_from_node(spec, container, _INPUT)
+
+
+def mounts_from_node(spec: Object, container: Object, folder: str) -> bool:
+    """Return whether a container mounts a folder of the node, or something in that folder."""
+    return any(_contains(folder, _host_path(*found)) for found in _mounts(spec, container))
+
+
 def reads_input_of_node(spec: Object) -> bool:
     """Return whether a pod mounts the node's /dev/input in order to read real devices there.
 
     A streaming host reads the devices that it creates, and a device plugin only offers devices to
     other pods.
     """
-    mounts = [found for container in spec["containers"] for found in _mounts(spec, container)]
+    mounts = [found for container in running_containers(spec) for found in _mounts(spec, container)]
     is_plugin = any(_host_path(*found).endswith("/device-plugins") for found in mounts)
     has_input = any(shows_input(*found) for found in mounts)
     return has_input and not (is_plugin or creates_devices_with(spec))
@@ -159,16 +170,15 @@ def removal(spec: Object, removed: Sequence[Collision]) -> Object:
 
     The patch also removes their volumes, unless another mount uses them.
     """
-    patch: Object = {}
+    changes = []
     for name in dict.fromkeys(collision.container for collision in removed):
         mounts = [
             {"mountPath": collision.path, "$patch": "delete"}
             for collision in removed
             if collision.container == name
         ]
-        is_regular = any(container["name"] == name for container in spec["containers"])
-        field = "containers" if is_regular else "initContainers"
-        patch.setdefault(field, []).append({"name": name, "volumeMounts": mounts})
+        changes.append({"name": name, "volumeMounts": mounts})
+    patch = in_their_lists(spec, changes)
     if volumes := unused_volumes(spec, removed):
         patch["volumes"] = [{"name": volume["name"], "$patch": "delete"} for volume in volumes]
     return patch

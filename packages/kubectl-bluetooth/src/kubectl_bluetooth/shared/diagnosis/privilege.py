@@ -15,8 +15,10 @@ from ..finding import Finding
 from ..objects import GROUP, Object
 from .checks import use_again
 from .cluster import Cluster, annotations_of
+from .input_reader import is_privileged
 from .managers import source_of
 from .mount_collisions import mounts_udev
+from .pod_containers import containers_of, in_their_lists
 from .programs import Program, has_discovery
 from .shortage import can_get
 
@@ -25,11 +27,6 @@ HIDAPI_OFF = {"name": HIDAPI, "value": "0"}
 WITHOUT_HIDAPI = {"name": HIDAPI, "$patch": "delete"}
 # The annotation of a workload that names the container in which `use` has set the variable.
 ADDED = f"{GROUP}/sdl-hidapi-off"
-
-
-def is_privileged(container: Object) -> bool:
-    """Return whether the spec of a container has `privileged: true`."""
-    return bool(container.get("securityContext", {}).get("privileged"))
 
 
 def variable_of(container: Object) -> Object | None:
@@ -45,7 +42,7 @@ def container_with_our_variable(item: Object | None) -> str:
     if item is None:
         return ""
     name = annotations_of(item).get(ADDED, "")
-    containers = item["spec"]["template"]["spec"]["containers"]
+    containers = containers_of(item)
     is_unchanged = any(
         container["name"] == name and variable_of(container) == HIDAPI_OFF
         for container in containers
@@ -149,7 +146,8 @@ def _with_patch(program: Program, advice: str, change: Object, **more: Object) -
     members of the patch for the workload.
     """
     source = source_of(program.item) if program.item is not None else ""
-    command = program.workload.patch_command({"spec": {"containers": [change]}}, **more)
+    lists = in_their_lists(program.model_pod["spec"], [change])
+    command = program.workload.patch_command({"spec": lists}, **more)
     if source or not command:
         return Finding("warning", f"{advice} in {source or 'its manifest'}.")
     return Finding("warning", f"{advice} in your manifest, and with this command:", command)

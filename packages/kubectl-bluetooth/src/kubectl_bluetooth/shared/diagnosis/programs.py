@@ -26,6 +26,7 @@ from .cluster import (
     requests,
     results,
 )
+from .pod_containers import containers_of, in_their_lists, running_containers
 
 DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"
 # An annotation on each template that `use` creates. The template with the highest revision is the
@@ -145,8 +146,7 @@ class Program:
         if self.item is None:
             return name
         # A new version of a chart can have renamed the container.
-        containers = self.item["spec"]["template"]["spec"]["containers"]
-        return name if any(container["name"] == name for container in containers) else ""
+        return name if any(found["name"] == name for found in containers_of(self.item)) else ""
 
 
 def programs(cluster: Cluster) -> list[Program]:
@@ -215,16 +215,20 @@ def _with_annotated_claim(pod: Object) -> Object:
     if not template or any(entry["name"] == OWN_CLAIM for entry in entries):
         return spec
     names = [container["name"] for container in spec["containers"]]
-    stated = (annotations.get(CONTAINER_ANNOTATION), annotations.get(DEFAULT_CONTAINER))
-    chosen = next((name for name in stated if name in names), names[0])
+    named = [found["name"] for found in running_containers(spec)]
+    if annotations.get(CONTAINER_ANNOTATION) in named:
+        chosen = annotations[CONTAINER_ANNOTATION]
+    else:
+        default = annotations.get(DEFAULT_CONTAINER, "")
+        chosen = default if default in names else names[0]
     containers = []
-    for container in spec["containers"]:
+    for container in (*spec["containers"], *spec.get("initContainers", ())):
         claims = [*container.get("resources", {}).get("claims", ()), {"name": OWN_CLAIM}]
         resources = {**container.get("resources", {}), "claims": claims}
         is_chosen = container["name"] == chosen
         containers.append({**container, "resources": resources} if is_chosen else container)
     entry = {"name": OWN_CLAIM, "resourceClaimTemplateName": template}
-    return {**spec, "containers": containers, "resourceClaims": [*entries, entry]}
+    return {**spec, **in_their_lists(spec, containers), "resourceClaims": [*entries, entry]}
 
 
 def our_claims(cluster: Cluster, pod: Object) -> Iterator[PodClaim]:
@@ -266,27 +270,11 @@ def containers_with(pod: Object, claim: str) -> list[Object]:
 
     An init container counts only if it is a sidecar, which keeps running.
     """
-    spec = pod["spec"]
-    sidecars = (
-        container
-        for container in spec.get("initContainers", ())
-        if container.get("restartPolicy") == "Always"
-    )
     return [
         container
-        for container in (*sidecars, *spec["containers"])
+        for container in running_containers(pod["spec"])
         if any(entry["name"] == claim for entry in container.get("resources", {}).get("claims", ()))
     ]
-
-
-def container_named_after(workload: Workload, names: Sequence[str]) -> str:
-    """Return the container name from `names` that matches the workload's name, or an empty string.
-
-    Helm puts the name of the release first, so the workload `home-kodi` also matches `kodi`. The
-    longest match wins.
-    """
-    ends = [name for name in names if f"-{workload.name}".endswith(f"-{name}")]
-    return max(ends, key=len, default="")
 
 
 def class_specs(cluster: Cluster, devices: Object) -> list[Object]:

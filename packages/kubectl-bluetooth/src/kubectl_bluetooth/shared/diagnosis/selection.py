@@ -16,6 +16,8 @@ from .selector_mismatch import AVAILABLE, compared_with
 DEVICE_CLASS = "bluetooth-input"
 # The value of the claim parameter `order` with which the players can change.
 SWITCHED_ON = "switchedOn"
+# The word in the claim parameter `discovery` that numbers the files jsN from 0.
+JS0 = "js0"
 # Marks a template for `use --fixed-order`, whose spec equals that of an earlier release.
 FIXED_ORDER_ANNOTATION = f"{GROUP}/fixed-order"
 
@@ -42,6 +44,7 @@ class Selection:
     end_after: int = 0
     # Whether the user has asked that the gamepads keep their players.
     fixed_order: bool = False
+    js0: bool = False
 
     @classmethod
     def of(cls, template: Object) -> Selection:
@@ -91,6 +94,7 @@ class Selection:
             is_kiosk,
             end_after,
             FIXED_ORDER_ANNOTATION in template.get("metadata", {}).get("annotations", {}),
+            any(JS0 in block.get("discovery", ()) for block in blocks),
         )
 
     def __str__(self) -> str:
@@ -115,6 +119,8 @@ class Selection:
             found["--hidraw"] = []
         if self.fixed_order:
             found["--fixed-order"] = []
+        if self.js0:
+            found["--js0"] = []
         if self.end_after:
             minutes, seconds = divmod(self.end_after, 60)
             found["--end-after"] = [f"{self.end_after}s" if seconds else f"{minutes}m"]

@@ -114,6 +114,8 @@ def _peripheral(world: World, peripheral: Peripheral, radio: Address) -> Iterato
     if known.adapter not in ("", radio.dashes):
         # The key of another radio has replaced the key that this status describes.
         known = replace(known, adapter=radio.dashes, node=node, bonded=False)
+    if not node:
+        known = replace(known, node="")  # no operator serves it, whatever its status has said
     changed = {"Ready": condition("Ready", False, *problem)}
     if known.connected:
         # Connected is changed only for a device that was connected. The reason of an earlier

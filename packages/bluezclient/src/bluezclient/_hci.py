@@ -45,12 +45,17 @@ def open_replies(index: int, opcode: int = 0) -> socket.socket:
         hci = stack.enter_context(open_socket())
         events = 1 << COMMAND_COMPLETE | 1 << COMMAND_STATUS
         hci.setsockopt(_SOL_HCI, _HCI_FILTER, struct.pack("=3IH2x", 1 << _EVENT, events, 0, opcode))
-        # Python binds such a socket only if it was built with the headers of BlueZ.
-        address = struct.pack("=3H", _AF_BLUETOOTH, index, 0)
-        if ctypes.CDLL(None, use_errno=True).bind(hci.fileno(), address, len(address)):
-            raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+        bind(hci, index)
         stack.pop_all()
     return hci
+
+
+def bind(hci: socket.socket, index: int, channel: int = 0) -> None:
+    """Bind a socket to a radio and a channel, by default the raw one. Raises OSError."""
+    # Python binds such a socket only if it was built with the headers of BlueZ.
+    address = struct.pack("=3H", _AF_BLUETOOTH, index, channel)
+    if ctypes.CDLL(None, use_errno=True).bind(hci.fileno(), address, len(address)):
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
 
 
 def read_infos(hci: socket.socket) -> list[bytes]:

@@ -10,22 +10,18 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import ctypes
-import os
 import socket
 import struct
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
+from bluezclient import _hci
 from bluezclient.address import Address
 from bluezclient.errors import PermissionDenied, Unavailable
 from bluezclient.reasons import DisconnectCause
 
-_AF_BLUETOOTH = 31
-_BTPROTO_HCI = 1
 _HCI_DEV_NONE = 0xFFFF
 _HCI_CHANNEL_CONTROL = 3
-_SOCKADDR_HCI = struct.Struct("=HHH")
 _HEADER = struct.Struct("<HHH")
 _DEVICE_DISCONNECTED = 0x000C
 _DISCONNECTED_BODY = 8
@@ -61,21 +57,17 @@ def open_socket() -> socket.socket:
     namespace has no Bluetooth.
     """
     try:
-        control = socket.socket(
-            _AF_BLUETOOTH,
-            socket.SOCK_RAW | socket.SOCK_CLOEXEC | socket.SOCK_NONBLOCK,
-            _BTPROTO_HCI,
-        )
+        control = _hci.open_socket()
     except PermissionError as error:
         raise PermissionDenied(f"the kernel refuses a management socket: {error}") from error
     except OSError as error:
         raise Unavailable(f"no Bluetooth in this kernel or network namespace: {error}") from error
-    address = _SOCKADDR_HCI.pack(_AF_BLUETOOTH, _HCI_DEV_NONE, _HCI_CHANNEL_CONTROL)
-    libc = ctypes.CDLL(None, use_errno=True)
-    if libc.bind(control.fileno(), address, len(address)) != 0:
-        number = ctypes.get_errno()
+    try:
+        _hci.bind(control, _HCI_DEV_NONE, _HCI_CHANNEL_CONTROL)
+    except OSError as error:
         control.close()
-        raise PermissionDenied(f"the kernel refuses the management channel: {os.strerror(number)}")
+        text = f"the kernel refuses the management channel: {error.strerror}"
+        raise PermissionDenied(text) from error
     return control
 
 

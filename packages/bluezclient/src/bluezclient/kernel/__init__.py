@@ -1,6 +1,7 @@
 """Asks the kernel what bluetoothd does not show: whether a radio is blocked, set up and answering.
 
-Nothing here needs a Linux capability.
+Nothing here needs a Linux capability. In a container it needs the host's network, because the
+kernel offers Bluetooth sockets only there.
 """
 
 from bluezclient.kernel._links import KernelLinks, Links

@@ -33,15 +33,17 @@ _CANCEL = b"\x0e\x20"
 
 @dataclass(frozen=True, slots=True)
 class Links:
-    """The connections of one radio, as the kernel lists them."""
+    """The connections of one radio, as the kernel lists them.
 
-    # The devices to which the radio has a link.
+    * `established`: the devices to which the radio has a link.
+    * `connecting`: the LE devices that the kernel is still trying to connect.
+    * `cancelled`: how many attempts to connect an LE device the kernel was seen to give up.
+    * `encrypted`: the devices whose link is encrypted.
+    """
+
     established: frozenset[Address] = frozenset()
-    # The LE devices that the kernel is still trying to connect.
     connecting: frozenset[Address] = frozenset()
-    # How many attempts to connect an LE device the kernel was seen to give up.
     cancelled: int = 0
-    # The devices whose link is encrypted.
     encrypted: frozenset[Address] = frozenset()
 
 

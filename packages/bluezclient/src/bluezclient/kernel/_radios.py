@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import logging
 import socket
 import struct
 from dataclasses import dataclass, fields
+from functools import cache
 
 from bluezclient import _hci
 from bluezclient.address import Address
 from bluezclient.model import State
+
+_log = logging.getLogger("bluezclient.kernel")
 
 # These members of struct hci_dev_info (include/net/bluetooth/hci_sock.h): dev_id, bdaddr, flags,
 # features, acl_mtu, and the counters cmd_tx, evt_rx and acl_tx.
@@ -113,8 +117,23 @@ def read_all() -> dict[int, CountedRadio]:
     try:
         with _hci.open_socket() as hci:
             return {radio.index: radio for radio in read_radios(hci)}
-    except OSError:
+    except OSError as error:
+        warn_of_blindness(error)
         return {}
+
+
+def warn_of_blindness(error: OSError) -> None:
+    """Log why no radio can be seen, once in a process. Otherwise all radios would seem healthy."""
+    _warn_once(error.strerror or str(error))
+
+
+@cache
+def _warn_once(reason: str) -> None:
+    _log.warning(
+        "this process cannot see the kernel's radios, so it reports no fault of a radio (%s); the"
+        " kernel needs Bluetooth, and a container needs the host's network",
+        reason,
+    )
 
 
 def kernel_radios() -> dict[int, KernelRadio]:

@@ -29,17 +29,18 @@ class RadioFaults:
     """The faults and limits of radios that the kernel shows and bluetoothd does not.
 
     `RadioWatch` finds them.
+
+    * `unresponsive`: the radios that have stopped answering commands.
+    * `to_reset`: the unresponsive radios whose reset is due. This package does not reset them.
+    * `hangs`: how often each radio has stopped answering since the watch started.
+    * `without_le`: the radios that support only Bluetooth Classic.
+    * `not_set_up`: the radios that the kernel could not initialise.
     """
 
-    # The radios that have stopped answering commands.
     unresponsive: frozenset[Address] = frozenset()
-    # The unresponsive radios whose reset is due.
     to_reset: frozenset[Address] = frozenset()
-    # How often each radio has stopped answering since the watch started.
     hangs: Mapping[Address, int] = field(default_factory=dict)
-    # The radios that support only Bluetooth Classic.
     without_le: frozenset[Address] = frozenset()
-    # The radios that the kernel could not initialise.
     not_set_up: tuple[KernelRadio, ...] = ()
 
 
@@ -155,7 +156,7 @@ class RadioWatch:
             self._socket = self._socket or _hci.open_socket()
             return _radios.read_radios(self._socket)
         except OSError as error:
-            _log.debug("the kernel does not list its radios: %s", error)
+            _radios.warn_of_blindness(error)
             return []
 
     def _update_liveness(

@@ -106,8 +106,8 @@ def count_points(operation: str, counter: PointCounter) -> None:
     name = f"_{operation}"
     original = getattr(ClaimService, name)
 
-    async def counted(self: ClaimService, ref: ClaimRef) -> Any:
-        return await CountedCoroutine(counter, original(self, ref))
+    async def counted(self: ClaimService, ref: ClaimRef, **options: bool) -> Any:
+        return await CountedCoroutine(counter, original(self, ref, **options))
 
     setattr(ClaimService, name, counted)
     sys.addaudithook(counter.audit_hook)

@@ -30,7 +30,7 @@ kind: ClusterRole
 metadata: {name: printer-publisher}
 rules:
   - {apiGroups: [resource.k8s.io], resources: [deviceclasses], resourceNames: [printer], verbs: [get]}
-  - {apiGroups: [resource.k8s.io], resources: [resourceclaims], verbs: [list]}
+  - {apiGroups: [resource.k8s.io], resources: [resourceclaims], verbs: [list, watch]}
   - apiGroups: [resource.k8s.io]
     resources: [resourceslices]
     verbs: [get, list, watch, create, update, delete]
@@ -156,6 +156,7 @@ spec:
   spec:
     devices:
       requests: [{name: letters, exactly: {deviceClassName: printer}}]
+      config: [{opaque: {driver: printers.example.com, parameters: {stamp: draft}}}]
 ---
 apiVersion: v1
 kind: Pod

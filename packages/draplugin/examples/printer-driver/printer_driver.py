@@ -6,8 +6,9 @@ The argument selects one of three programs:
     plugin          runs on each node, and prepares the claims of that node's pods
     printer HOST    stands for a real printer on port 9100, or on PORT, and logs each job
 
-A claim changes its printer: the header on each page names the claim. Only the publisher makes and
-undoes that change, because no node knows whether a pod on another node still needs it.
+A claim changes its printer: the header on each page names the claim, and shows its parameter
+`stamp`. Only the publisher makes and undoes that change, because no node knows whether a pod on
+another node still needs it.
 """
 
 import asyncio
@@ -15,12 +16,14 @@ import json
 import logging
 import os
 import sys
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
 from contextlib import asynccontextmanager, closing, suppress
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Literal
 
 from draplugin import (
+    Allocation,
     Api,
     Claim,
     ClaimRef,
@@ -32,8 +35,10 @@ from draplugin import (
     cdi,
     wait_for_termination,
 )
+from draplugin.driver.claims import from_object
 from draplugin.driver.slices import DevicePool, PoolPublisher
-from draplugin.kube import DEVICECLASSES, RESOURCECLAIMS, ApiError
+from draplugin.kube import DEVICECLASSES, RESOURCECLAIMS, ApiError, Object, Reflector
+from draplugin.parameters import parameters_for
 
 DRIVER = "printers.example.com"
 FLOOR_LABEL = f"{DRIVER}/floor"
@@ -73,27 +78,44 @@ def pool_of(name: str, printer: Printer) -> DevicePool:
     return DevicePool(devices, all_nodes=True)
 
 
-async def holders(api: Api) -> dict[str, str]:
-    """Return the UID of the claim that has each printer now. Raises ApiError."""
-    found = {}
-    # A list is always current. An outdated watch could reset a printer that has a new claim.
-    for claim in await api.list(RESOURCECLAIMS):
-        allocation = claim.get("status", {}).get("allocation") or {}
-        for result in allocation.get("devices", {}).get("results", ()):
-            if result["driver"] == DRIVER and not result.get("adminAccess"):
-                found[result["device"]] = claim["metadata"]["uid"]
-    return found
+@dataclass
+class Parameters:
+    """What a claim or its DeviceClass can ask for."""
+
+    stamp: Literal["", "draft", "confidential"] = ""
 
 
-async def keep_header(api: Api, name: str, printer: Printer) -> None:
-    """Keep the header of a printer at the UID of its claim, and empty while it has no claim."""
+def header_for(claim: Claim, allocation: Allocation) -> str:
+    """Return the header that a claim needs on a printer. Raises Refused for a wrong parameter."""
+    return f"{claim.uid} {parameters_for(claim, allocation, Parameters).stamp}".strip()
+
+
+def wanted_header(name: str, claims: Iterable[Object]) -> str:
+    """Return the header of the claim that has a printer, or an empty header if there is none."""
+    for stored in claims:
+        allocated = stored.get("status", {}).get("allocation", {}).get("devices", {})
+        if all(result["device"] != name for result in allocated.get("results", ())):
+            continue
+        # One user's mistake must not stop the publisher. `prepare` reports it to that user.
+        with suppress(Refused):
+            claim = from_object(stored, DRIVER)
+            for allocation in claim.allocations:
+                if allocation.device == name and not allocation.admin_access:
+                    return header_for(claim, allocation)
+    return ""
+
+
+async def keep_header(api: Api, claims: Reflector, name: str, printer: Printer) -> None:
+    """Keep the header of a printer as its claim needs it. `claims` watches all claims."""
+    await claims.wait_synced()
     while True:
         try:
             header = await printer.send("@get")
-            # The claims are read last, so that the change follows at once.
-            wanted = (await holders(api)).get(name, "")
-            if header != wanted:
-                await printer.send(f"@set {wanted}")
+            if header != wanted_header(name, claims.items.values()):
+                # An outdated watch could reset a printer that has a new claim. A list is current.
+                wanted = wanted_header(name, await api.list(RESOURCECLAIMS))
+                if header != wanted:
+                    await printer.send(f"@set {wanted}")
         except (ApiError, OSError) as error:
             _log.warning("cannot check the header of %s: %s", name, error)
         await asyncio.sleep(INTERVAL)
@@ -103,9 +125,12 @@ async def keep_header(api: Api, name: str, printer: Printer) -> None:
 async def publisher(api: Api, printers: Mapping[str, Printer]) -> AsyncIterator[None]:
     """Publish the printers, and keep their headers right, until the context ends."""
     device_class = (DEVICECLASSES, "printer")
-    async with PoolPublisher(api, DRIVER, owner="printers", deleted_with=device_class) as pools:
+    async with (
+        PoolPublisher(api, DRIVER, owner="printers", deleted_with=device_class) as pools,
+        Reflector(api, RESOURCECLAIMS) as claims,
+    ):
         pools.set_pools({name: pool_of(name, printer) for name, printer in printers.items()})
-        tasks = [asyncio.create_task(keep_header(api, *item)) for item in printers.items()]
+        tasks = [asyncio.create_task(keep_header(api, claims, *item)) for item in printers.items()]
         try:
             yield
         finally:
@@ -113,11 +138,11 @@ async def publisher(api: Api, printers: Mapping[str, Printer]) -> AsyncIterator[
                 task.cancel()
 
 
-async def wait_for_header(printer: Printer, claim: Claim) -> None:
-    """Wait until the publisher has set the printer up for this claim. Raises Refused."""
+async def wait_for_header(printer: Printer, header: str) -> None:
+    """Wait until the publisher has given the printer this header. Raises Refused."""
     with suppress(OSError):  # this includes TimeoutError
         async with asyncio.timeout(TIMEOUT):
-            while await printer.send("@get") != claim.uid:  # noqa: ASYNC110 - it has no events
+            while await printer.send("@get") != header:  # noqa: ASYNC110 - it has no events
                 await asyncio.sleep(0.1)
             return
     raise Refused(f"check that the printer at {printer.address} and printer-publisher are running")
@@ -141,7 +166,7 @@ class Addresses:
             if allocation.pool != allocation.device:
                 raise Refused(f"the pool {allocation.pool} is outdated; create the claim again")
             if not allocation.admin_access:
-                await wait_for_header(printers[allocation.device], claim)
+                await wait_for_header(printers[allocation.device], header_for(claim, allocation))
             request = allocation.request.partition("/")[0].upper().replace("-", "_")
             env = {f"PRINTER_{request}": printers[allocation.device].address}
             prepared.append(Prepared(allocation.device, allocation.pool, env=env))

@@ -9,13 +9,14 @@ import json
 import os
 import re
 import sys
+from functools import partial
 from pathlib import Path
 
 import pytest
 import yaml
 from draplugin import ClaimRef
 from draplugin.kube import DEVICECLASSES, NODES, PODS, RESOURCECLAIMS
-from draplugin.testing import FakeKubelet
+from draplugin.testing import FakeKubelet, PrepareFailed
 
 from harness.waiting import until
 
@@ -98,7 +99,7 @@ async def start(tmp_path):
         await process.wait()
 
 
-async def schedule(client, namespace, name, printer, node=None, claim_name=None):
+async def schedule(client, namespace, name, printer, node=None, claim_name=None, stamp=None):
     """Create a pod with a claim for the printer, which can run only on `node` if that is given.
 
     With `claim_name`, the pod shares that existing claim.
@@ -110,6 +111,9 @@ async def schedule(client, namespace, name, printer, node=None, claim_name=None)
         "exactly": {"deviceClassName": "printer", "selectors": [selector]},
     }
     claim = {"metadata": metadata, "spec": {"devices": {"requests": [request]}}}
+    if stamp:
+        opaque = {"driver": DRIVER, "parameters": {"stamp": stamp}}
+        claim["spec"]["devices"]["config"] = [{"opaque": opaque}]
     if claim_name is None:
         await client.create(RESOURCECLAIMS, claim)
     spec = {
@@ -201,6 +205,16 @@ async def header_of(printers):
         return (await reader.readline()).decode().strip()
 
 
+async def succeed(client, namespace, pod):
+    ended = {"status": {"phase": "Succeeded"}}
+    await client.patch(PODS, pod, ended, namespace, subresource="status")
+
+
+async def consumers(client, claim):
+    stored = await client.get(RESOURCECLAIMS, claim.name, claim.namespace)
+    return len(stored["status"].get("reservedFor", ()))
+
+
 async def start_lobby(start, tmp_path):
     log = await start("printer", "127.0.0.1", PORT=0)
     text = await until(log.read_text, accept=lambda it: "listening" in it)
@@ -216,57 +230,64 @@ async def test_no_node_resets_a_printer_that_a_pod_on_another_node_uses(
     printers, log = await start_lobby(start, tmp_path)
     await start("publisher", KUBECONFIG=accounts["publisher"])
 
-    async def run_pod(name, node, claim_name=None):
-        await schedule(client, namespace, name, "lobby", node, claim_name)
+    async def run_pod(name, node, claim_name=None, stamp=None):
+        await schedule(client, namespace, name, "lobby", node, claim_name, stamp)
         assert await node_of(client, namespace, name) == node
         stored = await client.get(RESOURCECLAIMS, claim_name or name, namespace)
         claim = ClaimRef(namespace, claim_name or name, stored["metadata"]["uid"])
         await kubelets[node].prepare(DRIVER, claim)
         return claim
 
-    def end_pod(name):
-        return client.patch(
-            PODS, name, {"status": {"phase": "Succeeded"}}, namespace, subresource="status"
-        )
+    end_pod = partial(succeed, client, namespace)
 
-    async def consumers(claim):
-        stored = await client.get(RESOURCECLAIMS, claim.name, namespace)
-        return len(stored["status"].get("reservedFor", ()))
+    async def end_last_pod(name):
+        await end_pod(name)
+        await until(lambda: header_of(printers), accept=lambda header: not header)
 
     async with contextlib.AsyncExitStack() as stack:
-        kubelets = {}
-        for node in nodes:
-            root = kubelet_root / node[0]
-            kubelets[node] = await stack.enter_async_context(FakeKubelet(root))
-            variables = {"NODE_NAME": node, "KUBELET_ROOT": root, "CDI_DIR": tmp_path / node}
-            await start("plugin", KUBECONFIG=accounts["plugin"], **variables)
-        for kubelet in kubelets.values():
+        kubelets = {node: FakeKubelet(kubelet_root / node[0]) for node in nodes}
+        for node, kubelet in kubelets.items():
+            await stack.enter_async_context(kubelet)
+            folders = {"KUBELET_ROOT": kubelet_root / node[0], "CDI_DIR": tmp_path / node}
+            await start("plugin", KUBECONFIG=accounts["plugin"], NODE_NAME=node, **folders)
             await kubelet.registered(DRIVER, 60)
         await until(lambda: pool_uids(client, DRIVER))
 
         # The pod of a node that is off is replaced. The node unprepares its claim much later.
         lost = await run_pod("lost", "downstairs")
-        await end_pod("lost")
-        await until(lambda: header_of(printers), accept=lambda header: not header)
+        await end_last_pod("lost")
         replacement = await run_pod("replacement", "upstairs")
         await kubelets["downstairs"].unprepare(DRIVER, lost)
         assert await header_of(printers) == replacement.uid
         await kubelets["upstairs"].unprepare(DRIVER, replacement)
-        await end_pod("replacement")
-        await until(lambda: header_of(printers), accept=lambda header: not header)
+        await end_last_pod("replacement")
 
         # Pods on two nodes share a claim, and end one after the other.
         shared = await run_pod("first", "downstairs")
         await run_pod("second", "upstairs", "first")
         await kubelets["downstairs"].unprepare(DRIVER, shared)
         await end_pod("first")
-        await until(lambda: consumers(shared), accept=lambda count: count == 1)
+        await until(lambda: consumers(client, shared), accept=lambda count: count == 1)
         assert await header_of(printers) == shared.uid
         await kubelets["upstairs"].unprepare(DRIVER, shared)
-        await end_pod("second")
-        await until(lambda: header_of(printers), accept=lambda header: not header)
-    headers = re.findall("the header is now '(.*)'", log.read_text())
-    assert headers == [lost.uid, "", replacement.uid, "", shared.uid, ""]
+        await end_last_pod("second")
+
+        # One user's wrong parameter is refused, and the next user is served.
+        with pytest.raises(PrepareFailed, match="stamp"):
+            await run_pod("typo", "upstairs", stamp="darft")
+        await end_pod("typo")
+        stamped = await run_pod("stamped", "upstairs", stamp="draft")
+        await end_last_pod("stamped")
+    assert re.findall("the header is now '(.*)'", log.read_text()) == [
+        lost.uid,
+        "",
+        replacement.uid,
+        "",
+        shared.uid,
+        "",
+        f"{stamped.uid} draft",
+        "",
+    ]
 
 
 @pytest.mark.timeout(300)

@@ -10,7 +10,7 @@ import random
 
 import pytest
 from draplugin.api.reading import KINDS
-from draplugin.cel import NEWEST, parse_version
+from draplugin.cel import NEWEST
 from draplugin.explain.lint import Context, lint
 from draplugin.explain.workloads import POD_SPECS
 from draplugin.validation import validate
@@ -19,9 +19,9 @@ from draplugin.validation._workloads import value_errors
 from . import fields
 from .fields import ITEM, KEY, QUANTITIES, TIMES, nested, with_field
 from .test_decoding import EMPTY_VALUES
-from .test_objects_oracle import server
+from .test_objects_oracle import release, served_versions, server
 
-__all__ = ["server"]
+__all__ = ["release", "server"]
 pytestmark = [pytest.mark.api, pytest.mark.timeout(600)]
 VERSIONS = ("v1", "v1beta2", "v1beta1")
 COLLECTIONS = {
@@ -36,11 +36,6 @@ WORKLOADS = {
     "batch/v1": ("Job", "CronJob"),
 }
 SAMPLES = {"Time": ("2026-01-02T15:04:05Z", "1Gi"), "Quantity": ("1Gi", "1GB")}
-
-
-@pytest.fixture(scope="module")
-def release(server):
-    return parse_version(server.call("GET", "/version")[1]["gitVersion"])
 
 
 def prefix(api_version):
@@ -76,8 +71,9 @@ def differences(server, release, objects):
 
 
 @pytest.fixture(scope="module")
-def served(server):
-    return {it: fields_by_kind(server, f"resource.k8s.io/{it}", COLLECTIONS) for it in VERSIONS}
+def served(server, release):
+    versions = served_versions(release)
+    return {it: fields_by_kind(server, f"resource.k8s.io/{it}", COLLECTIONS) for it in versions}
 
 
 @pytest.mark.parametrize("kind", COLLECTIONS)
@@ -123,11 +119,13 @@ def test_texts_are_decoded_as_by_the_server(server, release, path, recorded, let
 
 def test_server_gives_recorded_verdicts_for_empty_values(server, release):
     for obj, causes, since in EMPTY_VALUES:
+        if obj["apiVersion"].rpartition("/")[2] not in served_versions(release):
+            continue
         result = server.create(obj)
         expected = causes if release >= since else set()
         assert result.accepted == (not expected), obj
         # Kubernetes 1.34 also reports the fields that the unwanted exact request lacks.
-        found = {it for it in result.causes if release == NEWEST or ".exactly." not in it[0]}
+        found = {it for it in result.causes if release >= NEWEST or ".exactly." not in it[0]}
         assert found == expected, obj
 
 

@@ -1,4 +1,4 @@
-"""Compare the validation of objects with a real API server of Kubernetes 1.37.
+"""Compare the validation of objects with a real API server of Kubernetes 1.37 or later.
 
 Objects are sent as dry runs. They have no status, because a server ignores the status of a new
 object.
@@ -8,12 +8,14 @@ from __future__ import annotations
 
 import json
 import os
+import re
 from collections.abc import Iterator
 from typing import Any
 
 import pytest
 from draplugin.api import read, write
-from draplugin.validation import validate
+from draplugin.cel import parse_version
+from draplugin.validation import SERVED, validate
 
 from . import generate
 from .generate import Case
@@ -29,12 +31,25 @@ Verdict = tuple[bool, frozenset[tuple[str, str]]]
 
 
 @pytest.fixture(scope="module")
-def server() -> Iterator[ApiClient]:
+def server(pytestconfig: pytest.Config) -> Iterator[ApiClient]:
     """Start a separate server, because the shared one does not serve the beta versions."""
     from harness.cluster import oracles
+    from harness.cluster.plugin import binaries
 
-    with oracles.start_new() as running, ApiClient(running.kubeconfig) as client:
+    with (
+        oracles.start_new(binaries(pytestconfig)) as running,
+        ApiClient(running.kubeconfig) as client,
+    ):
         yield client
+
+
+@pytest.fixture(scope="module")
+def release(server):
+    return parse_version(server.call("GET", "/version")[1]["gitVersion"])
+
+
+def served_versions(release):
+    return [version for version in _VERSIONS if release <= SERVED[version][1]]
 
 
 def own_verdict(obj: dict[str, Any], server: tuple[int, int]) -> Verdict:
@@ -44,7 +59,12 @@ def own_verdict(obj: dict[str, Any], server: tuple[int, int]) -> Verdict:
     if any(reason == "WrongType" for _, reason in causes):
         causes = {("", "WrongType")}
     elif any(reason == "UnknownField" for _, reason in causes):
-        causes = {cause for cause in causes if cause[1] == "UnknownField"}
+        # The server writes the key of a map as `.key` in this message, and otherwise as `[key]`.
+        causes = {
+            (re.sub(r"\[([a-z]\w*)\]", r".\1", path), reason)
+            for path, reason in causes
+            if reason == "UnknownField"
+        }
     return verdict.accepted, frozenset(causes)
 
 
@@ -67,7 +87,9 @@ def differences(
 
 
 @pytest.mark.parametrize("row", [row for row in ROWS if row.server == (1, 37)])
-def test_server_gives_recorded_verdicts(server: ApiClient, row: Row) -> None:
+def test_server_gives_recorded_verdicts(server: ApiClient, release, row: Row) -> None:
+    if row.version not in served_versions(release):
+        pytest.skip(f"Kubernetes 1.38 has removed resource.k8s.io/{row.version}")
     assert server.create(row.object()).causes == frozenset(row.causes)
 
 
@@ -80,13 +102,14 @@ def test_server_gives_recorded_verdicts_for_specs(server: ApiClient) -> None:
 
 
 def test_generated_objects_get_same_verdict_and_paths(
-    server: ApiClient, capsys: pytest.CaptureFixture[str]
+    server: ApiClient, release, capsys: pytest.CaptureFixture[str]
 ) -> None:
+    versions = served_versions(release)
     seed = int(os.environ.get("DRAPLUGIN_SEED", _SEED))
     with capsys.disabled():
-        print(f"\n{_COUNT} objects in {', '.join(_VERSIONS)} from seed {seed}")
-    cases = generate.cases(seed, _VERSIONS, _COUNT)
-    assert differences(cases, server, (1, 37)) == [], f"seed {seed}"
+        print(f"\n{_COUNT} objects in {', '.join(versions)} from seed {seed}")
+    cases = generate.cases(seed, versions, _COUNT)
+    assert differences(cases, server, release) == [], f"seed {seed}"
 
 
 def _stored(obj: dict[str, Any]) -> dict[str, Any]:

@@ -4,9 +4,9 @@ import itertools
 
 import pytest
 
-from .test_objects_oracle import own_verdict, server, server_verdict
+from .test_objects_oracle import own_verdict, release, server, server_verdict
 
-__all__ = ["server"]
+__all__ = ["release", "server"]
 pytestmark = [pytest.mark.api, pytest.mark.timeout(600)]
 
 
@@ -38,6 +38,37 @@ def counters(count):
     return {f"c{number}": {"value": "1"} for number in range(count)}
 
 
+def with_device(**device):
+    return slice_with(devices=[{"name": "a", **device}])
+
+
+def with_requests(requests):
+    exactly = {"deviceClassName": "c", "capacity": {"requests": requests}}
+    spec = {"devices": {"requests": [{"name": "r", "exactly": exactly}]}}
+    return {**slice_with(), "kind": "ResourceClaim", "spec": spec}
+
+
+def with_terms(count):
+    term = {"matchExpressions": [{"key": "a", "operator": "Exists"}]}
+    obj = with_device(nodeSelector={"nodeSelectorTerms": [term] * count})
+    obj["spec"] |= {"nodeName": None, "perDeviceNodeSelection": True}
+    return obj
+
+
+ATTRIBUTES = (
+    *({"ints": [1] * count} for count in (0, 1, 48, 49)),
+    *({"strings": ["x" * size]} for size in (64, 65)),
+    *({"versions": [text]} for text in ("1.0.0", "1", f"1.0.{'1' * 19}")),
+    *({"version": f"1.0.0{sign}{'1' * size}"} for sign in "-+" for size in (18, 19)),
+    {"version": f"1.0.0-a{'1' * 19}"},
+    {"bools": [True], "bool": True},
+)
+COUNTERS = (
+    {"value": "-1"},
+    {},
+    {"valueFrom": {"capacityName": "a"}},
+    {"value": "1", "consumptionPolicy": {"default": "1"}},
+)
 VALUES = (
     None,
     [],
@@ -76,14 +107,42 @@ OBJECTS = {
             },
         )
     ],
+    "attributes": [with_device(attributes={"a": value}) for value in ATTRIBUTES],
+    "many devices with lists": [
+        slice_with(
+            devices=[{"name": f"d{n}", "attributes": {"a": {"ints": [1]}}} for n in range(65)]
+        )
+    ],
+    "two slashes": [with_device(attributes={"a/b/c": {"int": 1}})],
+    "amounts of counters": [
+        obj
+        for counter in COUNTERS
+        for obj in (
+            slice_with(sharedCounters=[{"name": "s", "counters": {"c": counter}}]),
+            with_device(consumesCounters=[{"counterSet": "s", "counters": {"c": counter}}]),
+        )
+    ],
+    "terms of a device": [with_terms(count) for count in (0, 1, 2)],
+    "requested capacities": [
+        with_requests(requests)
+        for requests in (
+            *({name: "1"} for name in ("a", "a-b", "d.example.com/a", "a/b/c", "")),
+            {"a": "-1"},
+            *({f"c{n}": "1" for n in range(count)} for count in (32, 33)),
+        )
+    ],
+    "operations to skip": [
+        slice_with(skipNodeOperations=operations)
+        for operations in (["*"], ["x"], ["NodePrepareResources"], ["NodeUnprepareResources"] * 2)
+    ],
     "a namespace": [{**slice_with(), "metadata": {"name": "x", "namespace": "play"}}],
 }
 
 
 @pytest.mark.parametrize("kind", OBJECTS)
-def test_a_slice_gets_the_verdict_of_the_server(server, kind):
+def test_a_slice_gets_the_verdict_of_the_server(server, release, kind):
     verdicts = [
-        (obj["spec"], own_verdict(obj, (1, 37)), server_verdict(server.create(obj)))
+        (obj["spec"], own_verdict(obj, release), server_verdict(server.create(obj)))
         for obj in OBJECTS[kind]
     ]
     assert [found for found in verdicts if found[1] != found[2]] == []

@@ -111,10 +111,15 @@ def test_new_expression_can_use_functions_of_previous_release() -> None:
     compile_stored(sort, (1, 34))
 
 
-@pytest.mark.parametrize("version", ["1.30", "1.99", "2.0", "new", ""])
+@pytest.mark.parametrize("version", ["1.30", "new", ""])
 def test_unsupported_versions_are_refused(version: str) -> None:
     with pytest.raises(ValueError, match=r"version such as|is not supported"):
         parse_version(version)
+
+
+@pytest.mark.parametrize("version", ["1.38", "v1.99.1", "2.0"])
+def test_a_later_version_gets_the_newest_known_rules(version):
+    assert parse_version(version) == (1, 38)
 
 
 @pytest.mark.parametrize("depth", [200, 249])

@@ -36,7 +36,7 @@ def stored(monkeypatch):
 
     def read(*_):
         created = [{**obj, "metadata": {**obj["metadata"], "uid": "u"}} for obj in objects]
-        return _cluster.Reading("play", created)
+        return _cluster.Reading("play", (1, 37), created)
 
     monkeypatch.setattr(_cluster, "read", read)
     return objects

@@ -129,6 +129,37 @@ def test_a_rule_has_the_same_effect_as_in_the_scheduler(
         assert (status, TAINTED in answer["change"]) == (int(is_tainted), is_tainted)
 
 
+@pytest.mark.newer_kubernetes("devices that several claims share")
+@pytest.mark.parametrize(
+    ("published", "requested", "since"),
+    [
+        ("vfs", ["vfs"], 36),
+        ("vfs", [f"{DRIVER}/vfs"], 38),
+        (f"{DRIVER}/vfs", ["vfs"], 38),
+        ("other.example.com/vfs", ["vfs"], 99),
+        ("vfs", ["vfs", f"{DRIVER}/vfs"], 99),
+    ],
+)
+def test_a_capacity_is_found_by_the_names_that_the_scheduler_accepts(
+    published, requested, since, cluster, release, explained, tmp_path
+):
+    shared = device("b") | {
+        "allowMultipleAllocations": True,
+        "capacity": {published: {"value": "9"}},
+    }
+    asking = claim()
+    (request,) = asking["spec"]["devices"]["requests"]
+    request["exactly"]["capacity"] = {"requests": dict.fromkeys(requested, "1")}
+    other = slice_of("n1", shared)
+    other["metadata"]["name"] = other["spec"]["pool"]["name"] = "shared"
+    is_possible = release[1] >= since
+    with created(cluster.kubectl, other):
+        _, answer = explained(cluster.kubeconfig, "-f", write(tmp_path / "f", asking))
+        assert (answer["verdict"] == "possible") is is_possible
+        with created(cluster.kubectl, asking, player()):
+            wait_for_scheduler(cluster.kubectl, is_placed=is_possible)
+
+
 def test_a_user_who_may_not_list_the_rules_is_told_so(cluster, explained, tmp_path):
     resources = "deviceclasses,resourceslices,resourceclaims,resourceclaimtemplates,pods,nodes"
     cluster.kubectl("create", "clusterrole", "reader", "--verb=list", f"--resource={resources}")

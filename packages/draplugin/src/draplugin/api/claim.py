@@ -18,6 +18,34 @@ from .meta import Condition, ListMeta, ObjectMeta
 from .nodes import NodeSelector
 from .slice import DeviceTaint
 
+__all__ = [
+    "AllocatedDeviceStatus",
+    "AllocationResult",
+    "CapacityRequirements",
+    "DeviceAllocationConfiguration",
+    "DeviceAllocationResult",
+    "DeviceClaim",
+    "DeviceClaimConfiguration",
+    "DeviceConstraint",
+    "DeviceDerivedAttribute",
+    "DeviceRequest",
+    "DeviceRequestAllocationResult",
+    "DeviceSubRequest",
+    "DeviceToleration",
+    "ExactDeviceRequest",
+    "NetworkDeviceData",
+    "RequestOption",
+    "RequestSpec",
+    "ResourceClaim",
+    "ResourceClaimConsumerReference",
+    "ResourceClaimList",
+    "ResourceClaimSpec",
+    "ResourceClaimStatus",
+    "ResourceClaimTemplate",
+    "ResourceClaimTemplateList",
+    "ResourceClaimTemplateSpec",
+]
+
 
 @with_old_names
 @dataclass(frozen=True, slots=True)
@@ -41,6 +69,16 @@ class DeviceToleration:
         if self.operator == "Exists":
             return True
         return self.operator in ("", "Equal") and self.value == taint.value
+
+    def prevents_eviction(self, taint: DeviceTaint, server: tuple[int, int] | None = None) -> bool:
+        """Return whether the toleration keeps pods from being deleted at once for a taint.
+
+        `server` is the version of Kubernetes, such as (1, 38), or None if it is unknown. Before
+        1.38, only a toleration that names the effect counts, although the scheduler also honours
+        one without an effect (`claimEvictionTime` in pkg/controller/devicetainteviction).
+        """
+        covers_every_effect = server is not None and server >= (1, 38)
+        return self.tolerates(taint) and (bool(self.effect) or covers_every_effect)
 
 
 @dataclass(frozen=True, slots=True)
@@ -185,8 +223,7 @@ class DeviceRequestAllocationResult:
 
         A driver can call this in `prepare()` to enforce a taint itself. Kubernetes does not evict
         pods if the API server ignores taints, nor for extended resources before 1.37. A toleration
-        without an effect counts here, but only a toleration that names the effect prevents an
-        eviction.
+        without an effect counts here; see `DeviceToleration.prevents_eviction` for evictions.
         """
         return any(toleration.tolerates(taint) for toleration in self.tolerations)
 

@@ -51,7 +51,7 @@ class ResourcePool:
 class DeviceAttribute:
     """The value of a device attribute. Exactly one field is set.
 
-    Lists need the feature gate DRAListTypeAttributes (alpha in 1.36).
+    Lists need the feature gate DRAListTypeAttributes (on by default from 1.38).
     """
 
     int_value: int | None = named("int", default=None)

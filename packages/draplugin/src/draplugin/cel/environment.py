@@ -18,9 +18,13 @@ from .macros import Macros
 from .types import Type
 
 Version = tuple[int, int]
-#: The newest and oldest Kubernetes versions with known rules.
+#: The Kubernetes version whose rules apply if none is named. It is the newest one that serves
+#: resource.k8s.io/v1beta1, so that an update of draplugin refuses no manifest that it accepted.
 NEWEST: Version = (1, 37)
+#: The oldest Kubernetes version with known rules.
 OLDEST: Version = (1, 31)
+# The newest version with known rules. They also apply to all later versions.
+_LAST_KNOWN: Version = (1, 38)
 
 #: The maximum cost of one evaluation.
 COST_LIMIT = 1_000_000
@@ -56,16 +60,23 @@ class Environment:
 
 
 def parse_version(text: str) -> Version:
-    """Parse `1.37` or `v1.37.2`; raises ValueError for versions without known rules."""
+    """Parse `1.37` or `v1.37.2`, and return the version whose rules apply to it.
+
+    That is the newest known version if `text` names a later one. Raises ValueError for a version
+    before `OLDEST`.
+    """
+    version = _numbers(text)
+    if version < OLDEST:
+        raise ValueError("version {} is not supported, only {}.{} or later".format(text, *OLDEST))
+    return min(version, _LAST_KNOWN)
+
+
+def _numbers(text: str) -> Version:
     major, _, rest = text.removeprefix("v").partition(".")
     minor = rest.partition(".")[0]
     if not (major.isdecimal() and minor.isdecimal()):
         raise ValueError(f"{text!r} is not a version such as 1.37")
-    version = (int(major), int(minor))
-    if not OLDEST <= version <= NEWEST:
-        oldest, newest = ("{}.{}".format(*limit) for limit in (OLDEST, NEWEST))
-        raise ValueError(f"version {text} is not supported, only {oldest} to {newest}")
-    return version
+    return int(major), int(minor)
 
 
 @cache
@@ -75,8 +86,9 @@ def environment(
     """Return the functions, macros and device fields that a Kubernetes version offers to selectors.
 
     `stored` selects the rules for an existing selector instead of a new one. `list_attributes` is
-    the server's feature gate DRAListTypeAttributes.
+    the server's feature gate DRAListTypeAttributes, which counts as on from 1.38.
     """
+    list_attributes = list_attributes or server >= (1, 38)
     supported = server if stored else (server[0], server[1] - 1)
     libraries = [functions.STANDARD]
     libraries += [library for since, library in _LIBRARIES if since <= supported]

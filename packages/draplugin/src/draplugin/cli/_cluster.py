@@ -11,6 +11,7 @@ from typing import Any
 
 from draplugin import kube
 from draplugin.api.versions import GROUP
+from draplugin.cel import Version
 from draplugin.kube import Api, ApiError, Forbidden, NotConfigured, NotFound, Resource
 from draplugin.kube._config_files import paths
 
@@ -31,6 +32,7 @@ class Reading:
     """The objects of a cluster, the namespace to use, and notes about what could not be read."""
 
     namespace: str
+    server: Version
     objects: Objects = field(default_factory=list)
     gaps: list[str] = field(default_factory=list)
 
@@ -58,7 +60,7 @@ async def _read(kubeconfig: str | None, context: str | None, namespace: str | No
         context = context or ""
     async with await Api.connect(kubeconfig, context=context) as api:
         print(f"draplugin: reading {clean(api.origin)}", file=sys.stderr)
-        reading = Reading(namespace or api.namespace)
+        reading = Reading(namespace or api.namespace, await api.server_version())
         for resource in (kube.DEVICECLASSES, kube.RESOURCESLICES):
             reading.objects += await api.list(resource)
         for resource in (kube.RESOURCECLAIMS, kube.RESOURCECLAIMTEMPLATES, kube.PODS):
@@ -68,19 +70,19 @@ async def _read(kubeconfig: str | None, context: str | None, namespace: str | No
         # The client raises NotFound only if no API version has the rules, so none can exist.
         with suppress(NotFound):
             await _add_all(api, _RULES, reading)
-        await _complete_rules(api, reading.objects)
+        _complete_rules(reading)
     return reading
 
 
-async def _complete_rules(api: Api, objects: Objects) -> None:
+def _complete_rules(reading: Reading) -> None:
     """Give each rule without a selector the empty selector, if the scheduler treats it so.
 
     The API says that such a rule selects no device. Before 1.37, the scheduler applies it to all
     devices (`applyPatches` in k8s.io/dynamic-resource-allocation/resourceslice/tracker at v0.36).
     """
-    specs = [obj["spec"] for obj in objects if obj["kind"] == _RULES.kind]
+    specs = [obj["spec"] for obj in reading.objects if obj["kind"] == _RULES.kind]
     incomplete = [spec for spec in specs if "deviceSelector" not in spec]
-    if incomplete and await api.server_version() < (1, 37):
+    if reading.server < (1, 37):
         for spec in incomplete:
             spec["deviceSelector"] = {}
 

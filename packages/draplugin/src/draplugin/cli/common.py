@@ -15,6 +15,7 @@ from typing import IO, TYPE_CHECKING
 from draplugin.api import files
 from draplugin.api.files import Document
 from draplugin.cel import NEWEST, Version, parse_version
+from draplugin.cel.environment import _numbers
 
 if TYPE_CHECKING:
     from draplugin.explain.lint import Report
@@ -33,15 +34,24 @@ def add_server_option(parser: argparse.ArgumentParser) -> None:
     """Add the option `--server`, which `server_version` reads."""
     newest = "{}.{}".format(*NEWEST)
     text = f"Kubernetes version of the API server (default: {newest})"
-    parser.add_argument("--server", default=newest, metavar="VERSION", help=text)
+    parser.add_argument("--server", metavar="VERSION", help=text)
 
 
 def server_version(options: argparse.Namespace) -> Version:
     """Parse the value of `--server`; raises UsageError."""
+    return NEWEST if options.server is None else _known_rules(options.server)
+
+
+def _known_rules(release: str) -> Version:
+    """Return the version whose rules apply to a release, and say so if that is an earlier one."""
     try:
-        return parse_version(options.server)
+        version = parse_version(release)
     except ValueError as error:
         raise UsageError(str(error)) from None
+    if version != _numbers(release):
+        text = "draplugin: Kubernetes {} is newer than this program, so the rules of {}.{} apply"
+        print(text.format(release, *version), file=sys.stderr)
+    return version
 
 
 def read_documents(name: str) -> Iterator[Document]:

@@ -14,7 +14,7 @@ from draplugin.api import ResourceClaim
 from draplugin.api.claim import DeviceAllocationConfiguration, ResourceClaimSpec
 from draplugin.api.files import Document
 from draplugin.api.meta import ObjectMeta
-from draplugin.cel import NEWEST
+from draplugin.cel import NEWEST, Version
 from draplugin.explain._extended import claim_for
 from draplugin.explain.advice import NO_CHANGE
 from draplugin.explain.cluster import ClusterState, Pod, claim_key, read_cluster
@@ -28,6 +28,7 @@ from ._findings import Findings, why_unreadable
 from .common import (
     FILES,
     UsageError,
+    _known_rules,
     add_server_option,
     clean,
     format_table,
@@ -127,9 +128,11 @@ def _examine(
     others: list[dict[str, Any]] = []
     queries: list[_Query] = []
     try:
-        others, gaps = _from_cluster(options, read_cluster(objects))
+        others, gaps, of_cluster = _from_cluster(options, read_cluster(objects))
+        if options.server is None and of_cluster > NEWEST:
+            server = _known_rules("{}.{}".format(*of_cluster))
         objects = [_in_namespace(obj, options.namespace) for obj in objects]
-        files = read_cluster(objects)
+        files = read_cluster(objects, server=server)
         cluster, queries = _queries(options, files, objects, others)
         gaps += _skipped(files, queries)
     finally:
@@ -137,7 +140,7 @@ def _examine(
         for document, problem in pairs:
             findings.check(_as_applied(document, options.namespace), context, problem)
         stored = _used(others, objects, options, queries)
-        findings.check_stored(stored, replace(context, server=NEWEST))
+        findings.check_stored(stored, replace(context, server=max(server, NEWEST)))
     explanations = [
         _completed(explanation, findings.correction(_names(claim, query.pod)), gaps)
         for query in queries
@@ -148,19 +151,20 @@ def _examine(
 
 def _from_cluster(
     options: argparse.Namespace, files: ClusterState
-) -> tuple[list[dict[str, Any]], list[str]]:
-    """Return the cluster's objects and notes about unreadable ones, unless the files suffice.
+) -> tuple[list[dict[str, Any]], list[str], Version]:
+    """Return the cluster's objects, notes about unreadable ones, and its version.
 
-    Sets `options.namespace` to the default of the cluster if it is not set.
+    The cluster is not read if the files suffice. Sets `options.namespace` to the default of the
+    cluster if it is not set.
     """
     has_claims = files.claims or files.templates or files.pods
     if not options.kind and (files.slices or not has_claims):
-        return [], []
+        return [], [], NEWEST
     from . import _cluster
 
     reading = _cluster.read(options.kubeconfig, options.context, options.namespace)
     options.namespace = reading.namespace
-    return reading.objects, reading.gaps
+    return reading.objects, reading.gaps, reading.server
 
 
 def _completed(explanation: Explanation, correction: str, gaps: Sequence[str]) -> Explanation:
@@ -239,7 +243,7 @@ def _queries(
     others: list[dict[str, Any]],
 ) -> tuple[ClusterState, list[_Query]]:
     # The files come first, so that they win over an older version in the cluster.
-    cluster = read_cluster([*objects, *others]) if others else files
+    cluster = read_cluster([*objects, *others], server=files._server) if others else files
     cluster = replace(cluster, classes={**cluster.classes, **files.classes})
     if not options.kind:
         return cluster, _queries_in_files(files, cluster)

@@ -249,7 +249,14 @@ def _unknown_capacity(cluster: ClusterState, claim: ResourceClaim, rows: Sequenc
         ]
         if spec.capacity and matching:
             known = {capacity for row in matching for capacity in _device(cluster, row).capacity}
-            if unknown := spec.capacity.requests.keys() - known:
+            drivers = {row.device.partition("/")[0] for row in matching}
+            aliases = {
+                alias
+                for driver in (drivers if cluster._server >= (1, 38) else ())
+                for capacity in known
+                for alias in (f"{driver}/{capacity}", capacity.removeprefix(f"{driver}/"))
+            }
+            if unknown := spec.capacity.requests.keys() - known - aliases:
                 other = f", or replace it with {' or '.join(sorted(known))}" if known else ""
                 return f"in request {name}, remove the capacity {min(unknown)}{other}"
     return ""

@@ -25,7 +25,7 @@ from draplugin.api import ResourceClaim
 from draplugin.api.claim import DeviceConstraint, RequestOption, RequestSpec
 from draplugin.api.codec import QuantityText, encode
 from draplugin.api.quantity import QuantityError
-from draplugin.api.slice import Device, DeviceAttribute
+from draplugin.api.slice import DeviceAttribute
 
 from . import _shortage, usage
 from .cluster import ClusterState, Node
@@ -198,7 +198,8 @@ class _Search:
         devices = tuple(
             position
             for position, offered in enumerate(self.devices)
-            if self._matches(offered, option) and _is_large_enough(offered.device, option.spec)
+            if self._matches(offered, option)
+            and _is_large_enough(self.cluster, offered, option.spec)
         )
         return _Demand(option, len(devices), devices)
 
@@ -207,7 +208,10 @@ class _Search:
         requests = self.claim.spec.devices.requests
         try:
             if self._allocate_request(0, (None,) * len(self.claim.spec.devices.constraints)):
-                chosen = (_result(demand.option, self.devices[at]) for demand, at in self.chosen)
+                chosen = (
+                    _result(self.cluster, demand.option, self.devices[at])
+                    for demand, at in self.chosen
+                )
                 return Outcome(self.node, tuple(chosen))
         except (_HopelessError, _StepLimitError):
             if self.hopeless is None:
@@ -288,7 +292,7 @@ class _Search:
         is_used = offered.id in self.usage.claims and not getattr(spec, "admin_access", None)
         if is_used or not self._matches(offered, option):
             return None
-        capacity = usage.required_capacity(device, spec)
+        capacity = usage._required(self.cluster, offered, spec)
         of_others = Usage.besides(self.cluster, self.claim).consumed.get(offered.id)
         if capacity is None or not usage.has_capacity(device, capacity, of_others or {}):
             return None
@@ -403,11 +407,13 @@ class _Search:
         return _shortage.Constraint(constraint.match_attribute is not None, requests, values)
 
 
-def _result(option: RequestOption, offered: OfferedDevice) -> AllocatedDevice:
+def _result(
+    cluster: ClusterState, option: RequestOption, offered: OfferedDevice
+) -> AllocatedDevice:
     """Return the device as the scheduler would write it into the status of the claim."""
     spec = option.spec
     shared = offered.device.allow_multiple_allocations
-    capacity = usage.required_capacity(offered.device, spec) if shared else None
+    capacity = usage._required(cluster, offered, spec) if shared else None
     return AllocatedDevice(
         *(option.name, offered.id.driver, offered.id.pool, offered.id.device),
         admin_access=getattr(spec, "admin_access", None),
@@ -420,10 +426,10 @@ def _result(option: RequestOption, offered: OfferedDevice) -> AllocatedDevice:
     )
 
 
-def _is_large_enough(device: Device, spec: RequestSpec) -> bool:
+def _is_large_enough(cluster: ClusterState, offered: OfferedDevice, spec: RequestSpec) -> bool:
     """Return whether the device could provide the requested capacities if it were unused."""
-    capacity = usage.required_capacity(device, spec)
-    return capacity is not None and usage.has_capacity(device, capacity, {})
+    capacity = usage._required(cluster, offered, spec)
+    return capacity is not None and usage.has_capacity(offered.device, capacity, {})
 
 
 def _applies(constraint: DeviceConstraint, name: str) -> bool:

@@ -15,6 +15,7 @@ from draplugin.api.deviceclass import DeviceSelector
 from draplugin.api.nodes import NodeSelector
 from draplugin.api.slice import Device, DeviceTaint, ResourceSliceSpec
 from draplugin.api.versions import GROUP
+from draplugin.cel import NEWEST, Version
 
 from . import _extended, workloads
 from ._taint_rules import apply_rules
@@ -98,6 +99,8 @@ class ClusterState:
     nodes: tuple[Node, ...] = ()
     templates: tuple[ResourceClaimTemplate, ...] = ()
     pods: tuple[Pod, ...] = ()
+    # The Kubernetes version whose scheduler is imitated.
+    _server: Version = field(default=NEWEST, kw_only=True)
     # The number of steps that searches have taken, under "all". Copies of this state share it.
     _steps: dict[str, int] = field(default_factory=dict, compare=False, kw_only=True)
     # A cache of selector results by expression and device. Copies of this state with other claims
@@ -193,11 +196,14 @@ def claim_key(claim: ResourceClaim | ResourceClaimTemplate) -> str:
     return f"{claim.metadata.namespace or 'default'}/{claim.metadata.name}"
 
 
-def read_cluster(objects: Iterable[Readable], *, skip_invalid: bool = False) -> ClusterState:
+def read_cluster(
+    objects: Iterable[Readable], *, skip_invalid: bool = False, server: Version = NEWEST
+) -> ClusterState:
     """Read plain objects, in any API version, into a `ClusterState`.
 
     DeviceTaintRules become taints of the devices that they select. Objects of other kinds are
-    ignored, as are invalid ones with `skip_invalid`; otherwise they raise a ValueError.
+    ignored, as are invalid ones with `skip_invalid`; otherwise they raise a ValueError. `server` is
+    the Kubernetes version whose rules an explanation follows.
     """
     by_kind: dict[str, list[Any]] = {}
     for obj in map(plain, objects):
@@ -229,6 +235,7 @@ def read_cluster(objects: Iterable[Readable], *, skip_invalid: bool = False) -> 
         tuple(by_kind.get("Node", [])),
         tuple(by_kind.get("ResourceClaimTemplate", [])),
         tuple(by_kind.get("Pod", [])),
+        _server=server,
     )
 
 

@@ -1,8 +1,4 @@
-"""Pods that are deleted although their claim has devices: taints with the effect NoExecute.
-
-Unlike the scheduler, the controller that deletes pods needs a toleration that names NoExecute.
-Rules: k8s.io/kubernetes pkg/controller/devicetainteviction `claimEvictionTime` at v1.37.
-"""
+"""Pods that are deleted although their claim has devices: taints with the effect NoExecute."""
 
 from __future__ import annotations
 
@@ -11,6 +7,7 @@ from dataclasses import dataclass
 
 from draplugin.api.claim import DeviceToleration
 from draplugin.api.slice import Device, DeviceTaint
+from draplugin.cel import Version
 
 from .cluster import ClusterState
 from .matching import AllocatedDevice, DeviceId, taint_text
@@ -40,17 +37,17 @@ def evictions(cluster: ClusterState, devices: Iterable[AllocatedDevice]) -> Iter
         device = _find_device(cluster, device_id)
         if device:
             for taint in device.taints:
-                seconds = _tolerated_seconds(taint, result.tolerations)
+                seconds = _tolerated_seconds(taint, result.tolerations, cluster._server)
                 if taint.effect == "NoExecute" and seconds is not None:
                     yield Eviction(result.request, str(device_id), taint_text(taint), seconds)
 
 
-def _tolerated_seconds(taint: DeviceTaint, tolerations: Iterable[DeviceToleration]) -> int | None:
+def _tolerated_seconds(
+    taint: DeviceTaint, tolerations: Iterable[DeviceToleration], server: Version
+) -> int | None:
     """Return after how many seconds the pods are deleted; None means never."""
     matching = [
-        toleration
-        for toleration in tolerations
-        if toleration.effect == "NoExecute" and toleration.tolerates(taint)
+        toleration for toleration in tolerations if toleration.prevents_eviction(taint, server)
     ]
     if any(toleration.toleration_seconds is None for toleration in matching):
         return None

@@ -20,6 +20,7 @@ from draplugin.api.codec import decode
 from draplugin.api.deviceclass import DeviceSelector
 from draplugin.api.formats import byte_count, subdomain_problems
 from draplugin.api.limits import MAX_DOMAIN_BYTES
+from draplugin.api.slice import DeviceTaint
 from draplugin.api.versions import GROUP
 from draplugin.cel import NEWEST, CompileError, Selector, UnavailableError, Version, compile_stored
 from draplugin.validation import Cause, validate
@@ -107,7 +108,7 @@ class Context:
                 labels = workloads.mapping_at(obj, "metadata", "labels")
                 namespaces[_name(obj)] = labels.get(_ADMIN_LABEL) == "true"
         checked = (obj for obj in dicts if obj.get("kind") in KINDS)
-        return cls(server, read_cluster(checked, skip_invalid=True), namespaces)
+        return cls(server, read_cluster(checked, skip_invalid=True, server=server), namespaces)
 
 
 def is_checked(obj: Readable) -> bool:
@@ -281,7 +282,7 @@ def _warnings(value: Any, context: Context) -> Iterator[Cause]:
         return
     for path, spec in _request_specs(value):
         yield from context._check_request(f"{path}.selectors", spec)
-        yield from _check_tolerations(f"{path}.tolerations", spec.tolerations)
+        yield from _check_tolerations(f"{path}.tolerations", spec.tolerations, context.server)
         namespace = value.metadata.namespace or "default"
         if getattr(spec, "admin_access", None) and namespace not in context.admin_namespaces:
             text = f'namespace {namespace} needs the label {_ADMIN_LABEL}: "true"'
@@ -402,13 +403,16 @@ def _request_specs(value: object) -> Iterator[tuple[str, RequestSpec]]:
             yield f"{path}.requests[{index}]{step}", option.spec
 
 
-def _check_tolerations(path: str, tolerations: Sequence[DeviceToleration]) -> Iterator[Cause]:
+def _check_tolerations(
+    path: str, tolerations: Sequence[DeviceToleration], server: Version
+) -> Iterator[Cause]:
     for index, toleration in enumerate(tolerations):
-        # A toleration without an effect covers NoExecute for the scheduler, but not for the
-        # controller that deletes pods: see draplugin.explain.eviction.
-        keys = ("", toleration.key)
-        covered = any(other.effect == "NoExecute" and other.key in keys for other in tolerations)
-        if not toleration.effect and not covered:
+        taint = DeviceTaint(toleration.key, "NoExecute", toleration.value)
+        is_covered = any(
+            replace(other, operator="Exists").prevents_eviction(taint, server)
+            for other in tolerations
+        )
+        if not toleration.effect and not is_covered:
             text = (
                 "without effect, a claim can get devices with NoExecute taints, and then its pods"
                 " are deleted; add a toleration with effect: NoExecute, or set effect: NoSchedule"

@@ -16,10 +16,10 @@ from .pools import OfferedDevice, _distinct_nodes, pools
 from .usage import (
     Counters,
     Usage,
+    _required,
     available_counters,
     consumed_counters,
     has_capacity,
-    required_capacity,
 )
 
 
@@ -67,7 +67,9 @@ def device_rows(
                     yield Row(*place, Status.CHOSEN)
                 elif offered.id not in seen:
                     match = cluster.match(offered.id, offered.device, option)
-                    row = Row(*place, *_examine(pool_problem, offered, option.spec, match, usage))
+                    row = Row(
+                        *place, *_examine(cluster, pool_problem, offered, option.spec, match, usage)
+                    )
                     if row.status is Status.AVAILABLE and not _has_counters(offered, left, usage):
                         row = Row(*place, Status.IN_USE, "by the claim of another partition")
                     yield row
@@ -80,6 +82,7 @@ def _has_counters(offered: OfferedDevice, left: Counters, usage: Usage) -> bool:
 
 
 def _examine(
+    cluster: ClusterState,
     pool_problem: str,
     offered: OfferedDevice,
     spec: RequestSpec,
@@ -101,7 +104,7 @@ def _examine(
     if taint:
         return Status.TAINTED, taint, ""
     try:
-        required = required_capacity(offered.device, spec)
+        required = _required(cluster, offered, spec)
         if required is None:
             return Status.TOO_SMALL, "does not have the requested capacities", ""
         if not has_capacity(offered.device, required, usage.consumed.get(offered.id, {})):

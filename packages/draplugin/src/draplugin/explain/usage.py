@@ -9,17 +9,18 @@ from __future__ import annotations
 import math
 from collections import ChainMap
 from collections.abc import Iterable, Mapping, MutableMapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from fractions import Fraction
 
 from draplugin.api import ResourceClaim
-from draplugin.api.claim import RequestSpec
+from draplugin.api.claim import CapacityRequirements, RequestSpec
+from draplugin.api.codec import QuantityText
 from draplugin.api.quantity import QuantityError, amount
 from draplugin.api.slice import CapacityRequestPolicy, Device, DeviceCapacity
 
 from .cluster import ClusterState, claim_key
 from .matching import DeviceId
-from .pools import Pool
+from .pools import OfferedDevice, Pool
 
 Amounts = dict[str, Fraction]
 #: Amounts by driver, pool, counter set and name.
@@ -83,6 +84,40 @@ class Usage:
         consumed = self.consumed[device_id] = dict(self.consumed.get(device_id, {}))
         for name, number in amounts.items():
             consumed[name] = consumed.get(name, Fraction(0)) + sign * number
+
+
+def _as_published(
+    cluster: ClusterState, driver: str, device: Device, spec: RequestSpec
+) -> RequestSpec:
+    """Return a request with the device's own spelling of each capacity; raises QuantityError.
+
+    From 1.38 on, `vfs` and `DRIVER/vfs` are the same capacity (`resolveCapacityRequests`).
+    """
+    if spec.capacity is None or cluster._server < (1, 38):
+        return spec
+    published = {name.removeprefix(f"{driver}/"): name for name in sorted(device.capacity, key=len)}
+    requests: dict[str, QuantityText] = {}
+    for name, text in spec.capacity.requests.items():
+        spelling = published.get(name.removeprefix(f"{driver}/"), name)
+        if spelling in requests:
+            raise QuantityError(f"capacity {spelling} is requested with and without its domain")
+        requests[spelling] = text
+    return replace(spec, capacity=CapacityRequirements(requests))
+
+
+def _required(cluster: ClusterState, offered: OfferedDevice, spec: RequestSpec) -> Amounts | None:
+    """Return `required_capacity` by the rules of the cluster's version."""
+    device = offered.device
+    spec = _as_published(cluster, offered.id.driver, device, spec)
+    if cluster._server < (1, 38) or not getattr(spec, "admin_access", None):
+        return required_capacity(device, spec)
+    # Admin access consumes nothing, and ignores the request policy (`cmpRequestOverCapacity`).
+    requested = spec.capacity.requests if spec.capacity else {}
+    fits = all(
+        name in device.capacity and parse_amount(text) <= parse_amount(device.capacity[name].value)
+        for name, text in requested.items()
+    )
+    return {} if fits else None
 
 
 def required_capacity(device: Device, spec: RequestSpec) -> Amounts | None:

@@ -1,8 +1,8 @@
 """Validate objects as the API server does, with the same field paths.
 
 The rules for v1alpha3 were compared with Kubernetes 1.31.14, those for v1, v1beta1 and v1beta2 with
-1.37.2; the rules of the releases in between follow the notes in k8s.io/api. Admission plugins and
-policies of a cluster can refuse further objects.
+1.37.2 and 1.38.0-rc.0; the rules of the releases in between follow the notes in k8s.io/api.
+Admission plugins and policies of a cluster can refuse further objects.
 """
 
 from __future__ import annotations

@@ -5,7 +5,7 @@ example, a device of v1beta1 with `attributes` outside of `basic` would become a
 
 The fields come from the classes of `draplugin.api`. Those classes have the fields of all releases,
 and keep times as text, because they have to read whatever a server returns. The tables below narrow
-them to one release. Source: k8s.io/api/resource at v0.31 to v0.37.
+them to one release. Source: k8s.io/api/resource at v0.31 to v0.38.
 """
 
 from __future__ import annotations
@@ -74,7 +74,30 @@ class _NodeResourceMapping:
     allocation_multiplier: QuantityText
 
 
-# The exact types of the fields that the classes keep as text or as they are.
+@dataclass
+class _CounterSource:
+    capacity_name: str
+
+
+@dataclass
+class _CounterRequirement:
+    value: QuantityText
+    value_from: _CounterSource
+
+
+@dataclass
+class _ConsumedCounters:
+    counter_set: str
+    counters: Mapping[str, QuantityText]
+
+
+@dataclass
+class _ExtendedResourceRequest:
+    capacity: claim.CapacityRequirements
+
+
+# The exact types of the fields that the classes keep as text or as they are, and of the alpha
+# fields of 1.38, which the classes lack.
 _TYPES: dict[type, dict[str, Any]] = {
     meta.ObjectMeta: {
         "creationTimestamp": _Time,
@@ -84,6 +107,10 @@ _TYPES: dict[type, dict[str, Any]] = {
     meta.Condition: {"lastTransitionTime": _Time},
     claim.AllocationResult: {"allocationTimestamp": _Time},
     slices.DeviceTaint: {"timeAdded": _Time},
+    slices.Counter: {"consumptionPolicy": slices.CapacityRequestPolicy},
+    slices.DeviceCounterConsumption: {"counters": Mapping[str, _CounterRequirement]},
+    claim.DeviceRequestAllocationResult: {"consumedCounters": tuple[_ConsumedCounters, ...]},
+    DeviceClassSpec: {"extendedResourceRequest": _ExtendedResourceRequest},
     slices.Device: {
         "nodeAllocatableResources": Mapping[str, _NodeResource],
         "nodeAllocatableResourceMappings": Mapping[str, _NodeResourceMapping],
@@ -123,6 +150,12 @@ _ADDED: dict[Version, dict[type, str]] = {
         slices.ResourceSliceSpec: "partitionTypeAttribute skipNodeOperations",
         slices.Device: "nodeAllocatableResources",
         slices.DeviceCounterConsumption: "compatibilityGroups",
+    },
+    (1, 38): {
+        DeviceClassSpec: "extendedResourceRequest",
+        claim.DeviceRequestAllocationResult: "consumedCounters",
+        slices.Counter: "consumptionPolicy",
+        _CounterRequirement: "valueFrom",
     },
 }
 # The fields that each release removed.

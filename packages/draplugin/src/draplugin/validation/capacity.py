@@ -1,12 +1,13 @@
 """Validation rules of a capacity's requestPolicy.
 
 Source: k8s.io/kubernetes/pkg/apis/resource/validation at v1.37, `validateRequestPolicy`.
-Fractions are rounded up, because the gate DRAFractionalCapacityRange is off by default.
+Fractions are rounded up before 1.38, which switches the gate DRAFractionalCapacityRange on.
 """
 
 from __future__ import annotations
 
 import math
+from contextlib import suppress
 from fractions import Fraction
 from itertools import pairwise
 
@@ -38,6 +39,13 @@ def check_request_policy(field: Field, policy: CapacityRequestPolicy, capacity: 
             field.add(INVALID, str(error))
 
 
+def _check_not_negative(field: Field, text: str) -> None:
+    """Validate a counter or a requested amount, which may be negative only before 1.38."""
+    with suppress(QuantityError):
+        if field.server >= (1, 38) and amount(text) < 0:
+            field.add(INVALID, "must not be negative", declarative=True)
+
+
 def _check_values(field: Field, values: list[Fraction], default: Fraction, most: Fraction) -> None:
     for index, (before, value) in enumerate(pairwise(values), 1):
         if before > value:
@@ -47,7 +55,8 @@ def _check_values(field: Field, values: list[Fraction], default: Fraction, most:
         if value > most:
             at.add(INVALID, "must not be more than the capacity")
 
-    field.check_items(values, _MAX_VALUES, check, key=math.ceil, declarative=False)
+    key = Fraction if field.server >= (1, 38) else math.ceil
+    field.check_items(values, _MAX_VALUES, check, key=key, declarative=False)
     if default not in values or len(values) > _MAX_VALUES:
         field.add(INVALID, "must contain the default")
 
@@ -74,18 +83,27 @@ def _check_range(
     ):
         if is_wrong:
             field.at(name).add(INVALID, message)
-    if "step" in numbers:
-        _check_step(field, numbers, most)
+    has_fractions = field.server >= (1, 38) and any(number % 1 for number in numbers.values())
+    too_fine = [name for name, number in numbers.items() if has_fractions and number * 1000 % 1]
+    for name in too_fine:
+        field.at(name).add(INVALID, "must be a whole number of thousandths")
+    if "step" in numbers and not too_fine:
+        _check_step(field, numbers, most, has_fractions=has_fractions)
 
 
-def _check_step(field: Field, numbers: dict[str, Fraction], most: Fraction) -> None:
+def _check_step(
+    field: Field, numbers: dict[str, Fraction], most: Fraction, *, has_fractions: bool
+) -> None:
     if numbers["step"] <= 0:
         field.at("step").add(INVALID, "must be greater than zero")
         return
     if numbers["min"] + numbers["step"] > most:
         field.at("step").add(INVALID, "one step from min must not be more than the capacity")
-    whole = {name: math.ceil(number) for name, number in numbers.items()}
-    outside = [name for name, number in numbers.items() if not 0 <= number < 2**63]
+    unit = 1000 if has_fractions else 1
+    whole = {name: math.ceil(number * unit) for name, number in numbers.items()}
+    outside = [
+        name for name, number in numbers.items() if not (has_fractions or 0 <= number < 2**63)
+    ]
     for name in outside:
         field.at(name).add(INVALID, "must be from 0 to 2^63 - 1")
     if outside:

@@ -46,7 +46,7 @@ def check_identifier(field: Field, name: str) -> None:
 
 
 def check_qualified_name(field: Field, name: str) -> None:
-    """Validate `name` or `domain/name`; like the server, accept anything with more slashes."""
+    """Validate `name` or `domain/name`. Before 1.38, anything with more slashes is accepted."""
     parts = name.split("/")
     empty = REQUIRED if field.server < (1, 33) else INVALID
     if not name and field.server < (1, 33):
@@ -62,6 +62,8 @@ def check_qualified_name(field: Field, name: str) -> None:
             check_identifier(field, parts[1])
         else:
             field.add(empty, "the name must not be empty")
+    elif field.server >= (1, 38):
+        field.add(INVALID, "must not contain more than one slash")
 
 
 def check_fully_qualified_name(field: Field, name: str) -> None:

@@ -1,6 +1,6 @@
 """Validation rules of DeviceClass, ResourceClaim and ResourceClaimTemplate.
 
-Source: k8s.io/kubernetes/pkg/apis/resource/validation at v1.31 and v1.37.
+Source: k8s.io/kubernetes/pkg/apis/resource/validation at v1.31, v1.37 and v1.38.
 """
 
 from __future__ import annotations
@@ -16,17 +16,20 @@ from draplugin.api.deviceclass import DeviceClass, DeviceClassConfiguration
 from draplugin.api.formats import key_problems, label_problems, subdomain_problems, value_problems
 
 from . import devices
-from .findings import FORBIDDEN, INVALID, REQUIRED, UNSUPPORTED, Field
+from .capacity import _check_not_negative
+from .findings import FORBIDDEN, INVALID, REQUIRED, TOO_MANY, UNSUPPORTED, Field
 from .names import (
     check_driver_name,
     check_fully_qualified_name,
     check_labels_and_annotations,
     check_metadata,
+    check_qualified_name,
 )
 
 _MAX_REQUESTS = 32
 _MAX_CONSTRAINTS = 32
 _MAX_SUBREQUESTS = 8
+_MAX_CAPACITIES = 32
 _KUBERNETES_DOMAIN = re.compile(r"(?:.*\.)?kubernetes\.io/", re.S)
 # Request name -> names of its subrequests.
 Names = Mapping[str, frozenset[str]]
@@ -134,6 +137,18 @@ def _check_request_spec(field: Field, request: claim.RequestSpec) -> None:
     _check_allocation_mode(field, request.allocation_mode, request.count)
     for index, toleration in enumerate(request.tolerations):
         _check_toleration(field.at("tolerations", index), toleration)
+    if request.capacity is not None and field.server >= (1, 38):
+        _check_capacity_requests(field.at("capacity", "requests"), request.capacity.requests)
+
+
+def _check_capacity_requests(field: Field, requests: Mapping[str, str]) -> None:
+    for name in requests:
+        check_qualified_name(field, name)
+    if len(requests) > _MAX_CAPACITIES:
+        field.add(TOO_MANY, f"must have at most {_MAX_CAPACITIES} items", declarative=True)
+        return
+    for name, text in requests.items():
+        _check_not_negative(field.at(f"[{name}]"), text)
 
 
 def _check_allocation_mode(field: Field, mode: str, count: int) -> None:

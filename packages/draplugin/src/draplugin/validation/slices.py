@@ -1,11 +1,12 @@
 """Validation rules of ResourceSlice.
 
-Source: k8s.io/kubernetes/pkg/apis/resource/validation at v1.37.
+Source: k8s.io/kubernetes/pkg/apis/resource/validation at v1.37 and v1.38.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import re
+from collections.abc import Mapping, Sequence
 from functools import partial
 
 from draplugin.api import formats, limits
@@ -20,9 +21,9 @@ from draplugin.api.slice import (
     ResourceSliceSpec,
 )
 
-from .capacity import check_request_policy
+from .capacity import _check_not_negative, check_request_policy
 from .devices import check_effect, check_node_selector
-from .findings import FORBIDDEN, INVALID, REQUIRED, TOO_LONG, TOO_MANY, Field
+from .findings import FORBIDDEN, INVALID, REQUIRED, TOO_LONG, TOO_MANY, UNSUPPORTED, Field
 from .names import check_driver_name, check_metadata, check_qualified_name
 
 _MAX_VALUES = 48
@@ -33,7 +34,10 @@ _MAX_BINDING_CONDITIONS = 4
 #: The attribute fields that contain lists, and the first Kubernetes version that knows them.
 LIST_KINDS = frozenset({"ints", "bools", "strings", "versions"})
 LISTS_SINCE = (1, 36)
+# The first version in which the feature gate for lists is on by default.
+_LISTS_BY_DEFAULT = (1, 38)
 _MAX_POOL_NAME_BYTES = 253
+_LONG_NUMBER = re.compile(r"(?:^|\.)[0-9]{19,}(?:\.|$)")
 
 
 def check_resource_slice(field: Field, obj: ResourceSlice) -> None:
@@ -44,13 +48,20 @@ def check_resource_slice(field: Field, obj: ResourceSlice) -> None:
     check_driver_name(subfield.at("driver"), spec.driver)
     _check_pool(subfield.at("pool"), spec.pool)
     _check_node_selection(subfield, spec)
+    if field.server >= (1, 38):  # before, the server drops the field by default
+        _check_skipped_operations(subfield.at("skipNodeOperations"), spec.skip_node_operations)
     if spec.shared_counters is not None and spec.devices is not None:
         subfield.add(INVALID, "must have only one of sharedCounters and devices")
     devices = spec.devices or ()
-    has_taints_or_counters = any(device.taints or device.consumes_counters for device in devices)
+    has_advanced_features = any(
+        device.taints
+        or device.consumes_counters
+        or any(_lists(field, attribute) for attribute in device.attributes.values())
+        for device in devices
+    )
     subfield.at("devices").check_items(
         devices,
-        limits.MAX_DEVICES_WITH_TAINTS if has_taints_or_counters else limits.MAX_DEVICES,
+        limits.MAX_DEVICES_WITH_TAINTS if has_advanced_features else limits.MAX_DEVICES,
         partial(_check_device, bool(spec.per_device_node_selection)),
         key=lambda device: device.name,
         declarative=False,
@@ -62,6 +73,16 @@ def check_resource_slice(field: Field, obj: ResourceSlice) -> None:
         lambda item_field, item: _check_counters(item_field, "name", item.name, item.counters),
         key=lambda item: item.name,
     )
+
+
+def _check_skipped_operations(field: Field, operations: Sequence[str]) -> None:
+    known = ("NodePrepareResources", "NodeUnprepareResources", "*")
+    for index, operation in enumerate(operations):
+        if operation not in known:
+            field.at(index).add(UNSUPPORTED, f"must be one of {', '.join(known)}")
+    field.check_unique(operations)
+    if set(operations) & set(known) == {"NodePrepareResources"}:
+        field.add(INVALID, "must also contain NodeUnprepareResources")
 
 
 def _check_pool(field: Field, pool: ResourcePool) -> None:
@@ -116,8 +137,8 @@ def _check_device(per_device: bool, field: Field, device: Device) -> None:
     most = limits.MAX_ATTRIBUTES_AND_CAPACITIES
     if count > most:
         field.add(INVALID, f"must have at most {most} attributes and capacities together")
-    # The server drops lists by default, so each attribute counts as one value.
-    if len(device.attributes) > _MAX_VALUES:
+    lists = [_lists(field, attribute) for attribute in device.attributes.values()]
+    if sum(sum(map(len, found.values())) if found else 1 for found in lists) > _MAX_VALUES:
         field.add(INVALID, f"must have at most {_MAX_VALUES} attribute values")
     for name, attribute in device.attributes.items():
         check_qualified_name(field.at("attributes"), name)
@@ -143,21 +164,57 @@ def _check_device(per_device: bool, field: Field, device: Device) -> None:
     _check_binding_conditions(field, device)
 
 
+def _lists(field: Field, attribute: DeviceAttribute) -> Mapping[str, Sequence[object]]:
+    """Return the lists of an attribute by JSON name, unless the server drops them by default."""
+    found = {
+        "ints": attribute.int_values,
+        "bools": attribute.bool_values,
+        "strings": attribute.string_values,
+        "versions": attribute.version_values,
+    }
+    is_kept = field.server >= _LISTS_BY_DEFAULT
+    return {name: items for name, items in found.items() if is_kept and items is not None}
+
+
 def _check_attribute(field: Field, attribute: DeviceAttribute) -> None:
-    # The feature gate for lists is off by default: the server drops them before validation.
     string = attribute.string_value
     version = attribute.version_value
     singles = (attribute.int_value, attribute.bool_value, string, version)
-    if sum(value is not None for value in singles) != 1:
-        has_list = encode(attribute).keys() & LIST_KINDS
-        hint = "; a list needs the feature gate DRAListTypeAttributes" if has_list else ""
-        field.add(INVALID, f"must have exactly one value{hint}", declarative=True)
-    if version is not None and not formats.SEMVER.match(version):
-        text = "must be a semantic version (semver.org 2.0.0), such as 1.2.0"
-        field.at("version").add(INVALID, text)
-    for name, value in (("string", string), ("version", version)):
-        if value is not None and len(value.encode()) > limits.MAX_VALUE_BYTES:
-            field.at(name).add(TOO_LONG, f"must be at most {limits.MAX_VALUE_BYTES} bytes")
+    lists = _lists(field, attribute)
+    count = sum(value is not None for value in singles)
+    if count + len(lists) != 1 or not (count or any(lists.values())):
+        is_dropped = encode(attribute).keys() & LIST_KINDS and not lists
+        hint = "; a list needs the feature gate DRAListTypeAttributes, or Kubernetes 1.38"
+        field.add(
+            INVALID, f"must have exactly one value{hint if is_dropped else ''}", declarative=True
+        )
+    if version is not None:
+        _check_version(field.at("version"), version)
+    if string is not None:
+        _check_length(field.at("string"), string)
+    for name, items in lists.items():
+        if not items:
+            field.at(name).add(INVALID, "must not be empty")
+        for index, item in enumerate(items):
+            if name == "strings":
+                _check_length(field.at(name, index), str(item), declarative=True)
+            elif name == "versions":
+                _check_version(field.at(name, index), str(item))
+
+
+def _check_version(field: Field, version: str) -> None:
+    numbered_parts = version.partition("+")[0].split("-", 1)
+    if not formats.SEMVER.match(version):
+        field.add(INVALID, "must be a semantic version (semver.org 2.0.0), such as 1.2.0")
+    elif field.server >= (1, 38) and any(map(_LONG_NUMBER.search, numbered_parts)):
+        field.add(INVALID, "must have at most 18 digits in each number")
+    _check_length(field, version)
+
+
+def _check_length(field: Field, value: str, *, declarative: bool = False) -> None:
+    if len(value.encode()) > limits.MAX_VALUE_BYTES:
+        text = f"must be at most {limits.MAX_VALUE_BYTES} bytes"
+        field.add(TOO_LONG, text, declarative=declarative)
 
 
 def _check_taint(field: Field, taint: DeviceTaint) -> None:
@@ -180,6 +237,13 @@ def _check_counters(field: Field, name: str, value: str, counters: Mapping[str, 
         field.at(name).add(REQUIRED, "must be set", declarative=True)
     if not counters:
         field.at("counters").add(REQUIRED, "must not be empty", declarative=True)
+    for counter, amount in counters.items():
+        is_consumption = name == "counterSet"
+        if is_consumption and not amount.value and field.server >= (1, 38):
+            hint = "valueFrom needs the feature gate DRASharedConsumableCapacity"
+            text = f"must have a value; {hint}"
+            field.at("counters", f"[{counter}]").add(INVALID, text, declarative=True)
+        _check_not_negative(field.at("counters", f"[{counter}]", "value"), amount.value)
     if len(counters) > _MAX_COUNTERS:
         field.at("counters").add(TOO_MANY, f"must have at most {_MAX_COUNTERS} items")
         return
@@ -194,6 +258,9 @@ def _check_device_node_selection(field: Field, device: Device, per_device: bool)
             field.add(INVALID, "must not select nodes unless the slice has perDeviceNodeSelection")
         return
     count = _count_selections(field, device)
+    selector = device.node_selector
+    if field.server >= (1, 38) and selector and len(selector.node_selector_terms) != 1:
+        field.at("nodeSelector", "nodeSelectorTerms").add(INVALID, "must have exactly one term")
     if count != 1:
         reason = INVALID if count else REQUIRED
         field.add(reason, "must have exactly one of nodeName, nodeSelector and allNodes")

@@ -66,6 +66,23 @@ async def test_the_taints_and_the_mark_follow_the_toleration_and_end_when_the_pa
     assert state(s) == (set(), False)
 
 
+@pytest.mark.parametrize(
+    ("toleration", "later"), [(FOR_EVER, (ASLEEP, False)), (LIMITED, (EXPIRED, True))]
+)
+async def test_after_an_upgrade_to_1_38_a_toleration_needs_no_effect(story, toleration, later):
+    s = await story()
+    s.server.minor_version = "38"
+    allocate(s, {**toleration, "effect": ""})
+    await asyncio.sleep(61)
+    s.fleet.sleep(s.pad)
+    await asyncio.sleep(20)
+    assert state(s) == (ASLEEP, False)
+    await s.home.kill()
+    s.home.start()
+    await asyncio.sleep(60)
+    assert state(s) == later
+
+
 async def test_the_second_taint_outlasts_the_claim_and_the_operator(story):
     """The claim is never prepared: its pod is evicted as soon as it is scheduled."""
     s = await story()

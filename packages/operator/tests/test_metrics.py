@@ -19,6 +19,7 @@ from bluetooth_operator import config
 from bluetooth_operator.bonds.restore_at_start import write_bonds
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.metrics.exporter import Metrics, serving
+from bluetooth_operator.observe.server_version import ServerVersion
 from bluetooth_operator.plan.actions import Disconnect, IfAbandoned, WriteStatus
 from bluetooth_operator.plan.events import Event
 from bluetooth_operator.plan.plan import plan
@@ -244,13 +245,15 @@ def parsed(*options: str) -> argparse.Namespace:
         ([(1, 34), (1, 35)], 35),
         ([(1, 34), Unavailable("down")], 34),
         ([Unavailable("down"), (1, 34)], 34),
+        ([Unavailable("down")], 0),
     ],
 )
-async def test_the_version_of_kubernetes_is_the_last_answer_of_the_server(answers, expected):
+async def test_the_version_of_kubernetes_is_the_last_answer_of_the_server(build, answers, expected):
     api = AsyncMock()
     api.server_version.side_effect = [*answers, asyncio.CancelledError]
-    metrics = Metrics()
-    (service,) = metrics.services(api).values()
+    metrics, version = Metrics(), ServerVersion(api, lambda: None)
     with pytest.raises(asyncio.CancelledError):
-        await service()
+        await version.run()
+    metrics.observing(lambda: build.world(kubernetes=version.value))()
     assert scraped(metrics, "bluetooth_kubernetes_minor_version") == {(): expected}
+    assert version.has_answered is bool(expected)

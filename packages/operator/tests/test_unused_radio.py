@@ -1,6 +1,7 @@
 """An unused radio pairs nothing, is neither probed nor reset, and raises no alert."""
 
 import asyncio
+import socket
 from dataclasses import replace
 from unittest.mock import AsyncMock, Mock
 
@@ -102,7 +103,7 @@ def test_a_radio_is_not_probed_before_its_adapter_has_been_read():
 @pytest.mark.looptime
 async def test_the_running_operator_probes_only_a_used_radio(node, monkeypatch, unused):
     probe = Mock()
-    monkeypatch.setattr(_hci, "open_socket", Mock())
+    monkeypatch.setattr(_hci, "open_socket", socket.socket)
     monkeypatch.setattr(_radios, "read_radios", lambda _: [UP])
     monkeypatch.setattr(_links, "is_connecting", lambda *_: False)
     monkeypatch.setattr(_watch, "Probe", probe)

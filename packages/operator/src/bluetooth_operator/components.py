@@ -36,7 +36,7 @@ from .act.retrying_runner import RetryingRunner
 from .bonds.disk import BondFiles
 from .bonds.encryption import Keyring
 from .bonds.preexisting_bonds import found_bonds
-from .bonds.restore_at_start import kernel_radios, plugged_in
+from .bonds.restore_at_start import addresses_by_radio_name, plugged_in
 from .config import Config
 from .kinds.ledger import BondKey
 from .metrics import Measurements
@@ -46,6 +46,7 @@ from .observe.datastore_restore import Restores
 from .observe.le_faults import LeFaultWatch
 from .observe.objects import Objects
 from .observe.radio_input import frames_by_radio
+from .observe.server_version import ServerVersion
 from .observe.sources import Sampled, Sources
 from .wakeup import ObservedStore, PluginRecorder, Wakeup
 from .world import World
@@ -88,6 +89,7 @@ class Components:
         bluez = clients.bluez
 
         self.objects = Objects(api, config.node, config.namespace, wakeup, keyring)
+        self.server_version = ServerVersion(api, wakeup)
         self._restores = Restores()
         self.node_lease = NodeLease(
             api,
@@ -115,7 +117,7 @@ class Components:
         self.radios = RadioWatch(
             lambda: bluez.state, wakeup, lambda: frames_by_radio(bluez.state, self._relay())
         )
-        self._kernel_radios = Sampled(kernel_radios, _READ_RADIOS_EVERY)
+        self._kernel_radios = Sampled(addresses_by_radio_name, _READ_RADIOS_EVERY)
         self._found_bonds = _found(config, bluez.state)
         self.sources = self._create_sources()
 
@@ -133,9 +135,12 @@ class Components:
         """
         world = self.sources.observe()
         self.radios.probe_only(world.used_radios())
+        version = self.server_version
         return replace(
             world,
-            allocated=self._clients.allocations.claims(),
+            # What a claim tolerates depends on the version, and a wrong taint would stay.
+            allocated=self._clients.allocations.claims() if version.has_answered else None,
+            kubernetes=version.value,
             refused_devices=self._kubelet.refused_devices(),
             awaiting_rumble=self._kubelet.awaiting_rumble(),
             awaiting_hidraw=self._kubelet.awaiting_hidraw(),

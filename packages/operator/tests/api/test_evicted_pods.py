@@ -8,7 +8,7 @@ import pytest
 from bluetooth_operator import names
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from draplugin import ClaimRef
-from draplugin.kube import DEVICECLASSES, PODS, RESOURCECLAIMS, Resource
+from draplugin.kube import DEVICECLASSES, PODS, RESOURCECLAIMS, RESOURCESLICES, Resource
 
 from harness import waiting
 from harness.cluster import standin
@@ -50,6 +50,7 @@ async def deploy(api, namespace, kind, tolerations):
         (RESOURCECLAIMS, [FOR_EVER], "unpair"),
         (RESOURCECLAIMS, [LIMITED], "sleep"),
         (RESOURCECLAIMS, [], "sleep"),
+        (TEMPLATES, [{**LIMITED, "effect": ""}], "sleep"),
     ],
     ids=lambda value: getattr(value, "kind", str(value)),
 )
@@ -98,3 +99,47 @@ async def test_the_second_pod_waits_until_the_pad_returns(
             s.fleet.wake(s.pad)
         await wait_for("Running")
         assert len(seen) == 2
+
+
+async def test_without_an_effect_a_restarted_program_gets_its_sleeping_pad_only_from_1_38(
+    s, api, namespace
+):
+    client = ApiClient(api)
+    s.home.clock_error = time.time() - now()
+    standin.ready_node(client, s.home.name)
+    selector = {"cel": {"expression": f'has(device.attributes["{names.DRIVER}"].joystick)'}}
+    await s.api.apply(
+        DEVICECLASSES, {"metadata": {"name": "storms"}, "spec": {"selectors": [selector]}}
+    )
+    pods = partial(s.api.list, PODS, namespace)
+
+    async def new_pod(phase, old=""):
+        def is_it(found):
+            return [(it["status"]["phase"], it["metadata"]["name"] != old) for it in found] == [
+                (phase, True)
+            ]
+
+        (pod,) = await waiting.until(pods, phase, accept=is_it, seconds=90)
+        return pod["metadata"]["name"]
+
+    async with AsyncExitStack() as stack:
+        stack.push_async_callback(s.api.delete, DEVICECLASSES, "storms")
+        stack.enter_context(standin.kubelets(client, namespace))
+        stack.push_async_callback(waiting.until, pods, "no pod", accept=[].__eq__)
+        stack.push_async_callback(s.api.delete, DEPLOYMENTS, "game", namespace)
+        await deploy(s.api, namespace, TEMPLATES, [{**FOR_EVER, "effect": ""}])
+        first = await new_pod("Running")
+        s.fleet.sleep(s.pad)
+        if await s.api.server_version() < (1, 38):
+            await new_pod("Pending", first)
+            return
+
+        async def taints():
+            slices = await s.api.list(RESOURCESLICES)
+            devices = (it for found in slices for it in found["spec"].get("devices", ()))
+            return [taint["key"] for it in devices for taint in it.get("taints", ())]
+
+        await waiting.until(taints, "a taint", accept=lambda keys: FOR_EVER["key"] in keys)
+        await s.api.delete(PODS, first, namespace)
+        await new_pod("Running", first)
+        assert names.TAINT_NO_INPUT_NODE not in await taints()

@@ -85,6 +85,8 @@ class Connection:
         server = self._server
         if path == "/apis/resource.k8s.io":
             return {"versions": [{"version": "v1"}]}
+        if path == "/version":
+            return {"major": "1", "minor": server.minor_version}
         plural, name, subresource = _PATH.fullmatch(path).groups()
         kind = KINDS[plural]
         if method == "GET" and not name:

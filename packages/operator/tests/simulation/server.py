@@ -39,6 +39,7 @@ class Server:
     """
 
     available = True
+    minor_version = "37"
 
     def __init__(self) -> None:
         self.stored: dict[Key, Any] = {}

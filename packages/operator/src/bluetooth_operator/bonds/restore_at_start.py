@@ -136,10 +136,10 @@ async def _secrets_of_node(api: Api, config: Config) -> list[Object]:
 
 def plugged_in() -> frozenset[Address]:
     """Return the addresses of the radios that the kernel lists on this node."""
-    return frozenset(kernel_radios().values())
+    return frozenset(addresses_by_radio_name().values())
 
 
-def kernel_radios() -> dict[str, Address]:
+def addresses_by_radio_name() -> dict[str, Address]:
     """Return the address of each radio that the kernel lists, by its kernel name, such as hci0.
 
     The result is empty if the kernel cannot be asked.

@@ -11,7 +11,6 @@ from collections.abc import Awaitable, Callable
 from contextlib import AbstractContextManager, nullcontext
 
 from draplugin import Recorder
-from draplugin.kube import Api
 
 from ..plan.actions import Action
 from ..world import World
@@ -42,10 +41,6 @@ class Measurements:
         count the actions.
         """
         return execute
-
-    def services(self, api: Api) -> dict[str, Callable[[], Awaitable[None]]]:  # noqa: ARG002 - for the subclass
-        """Return the background services that the metrics need, by name. This class needs none."""
-        return {}
 
     def measure_pass(self) -> AbstractContextManager[None]:
         """Return a context manager that does nothing. A subclass times a reconcile pass here."""

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-import asyncio
 import logging
-from collections.abc import Awaitable, Callable, Iterator, Mapping
-from contextlib import contextmanager, suppress
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from pathlib import Path
 
 from bluezclient import Address
 from draplugin import PrometheusRecorder
-from draplugin.kube import Api, ApiError, Conflict
+from draplugin.kube import Conflict
 from prometheus_client import (
     CollectorRegistry,
     Counter,
@@ -42,10 +41,6 @@ from .collector import WorldCollector
 from .liken import LikenCollector
 
 _log = logging.getLogger(__name__)
-
-# Seconds between two requests for the version of Kubernetes. One request can fail before the alert
-# BluetoothTaintsDropped, which reads the version, has waited its 15 minutes.
-_VERSION_INTERVAL = 300.0
 
 
 class Metrics(Measurements):
@@ -105,18 +100,6 @@ class Metrics(Measurements):
             registry=registry,
         )
 
-    def services(self, api: Api) -> dict[str, Callable[[], Awaitable[None]]]:
-        """Return the background services that the metrics need, by name."""
-        return {"the version metric": lambda: self._follow_version(api)}
-
-    async def _follow_version(self, api: Api) -> None:
-        """Poll the version of the API server, because an upgrade does not restart the operator."""
-        while True:
-            with suppress(ApiError):
-                _, minor = await api.server_version()
-                self._minor_version.set(minor)
-            await asyncio.sleep(_VERSION_INTERVAL)
-
     def observing(self, observe: Observe) -> Observe:
         """Return a wrapper of `observe` that updates the metrics from each observed state."""
 
@@ -136,6 +119,7 @@ class Metrics(Measurements):
         before = self._awake
         self._world = world
         self._liken.follow(world)
+        self._minor_version.set(world.kubernetes[1] if world.kubernetes else 0)
         self._awake = {
             controller.address: (controller, is_awake(world, controller))
             for controller in controllers(world)

@@ -24,7 +24,7 @@ plugins:
       handlers:
         python:
           paths: [src]
-          options: {show_root_heading: true, show_source: false, show_if_no_docstring: true, show_signature_annotations: true, merge_init_into_class: true, filters: public}
+          options: {show_root_heading: true, show_source: false, show_if_no_docstring: true, show_signature_annotations: true, merge_init_into_class: true, inherited_members: true, filters: public}
 markdown_extensions:
   - sane_lists
   - tables

@@ -273,6 +273,7 @@ def docs(session: nox.Session) -> None:
     command = session.posargs or ("build", "--strict")
     run(session, "zensical", *command, f"--config-file={source}/mkdocs.yml")
     if not session.posargs:
+        run(session, "python", "-m", "tools.api_reference", source / "site")
         session.log(f"The first page is {source}/site/index.html")
 
 

@@ -49,12 +49,12 @@ class ApiServer(ControlPlane):
         self._wait_ready(self._ports.api_server, "/readyz")
 
 
-def start_new(log: Log = to_stderr) -> ApiServer:
+def start_new(binaries: Path | None = None, log: Log = to_stderr) -> ApiServer:
     """Start an API server that serves all versions of resource.k8s.io that it supports.
 
     The context manager stops it.
     """
-    return _start(build.binaries(log), Options(runtime_config=_NEW_APIS), log)
+    return _start(binaries or build.binaries(log), Options(runtime_config=_NEW_APIS), log)
 
 
 def start_old(log: Log = to_stderr) -> ApiServer:

@@ -94,7 +94,7 @@ def binaries(config: pytest.Config) -> Path:
 
 def release_without_taints(wanted: str | None, pinned: str) -> str | None:
     """Return the release for `--without-device-taints`, or None for the pinned one."""
-    if int((wanted or pinned).split(".")[1]) < _TAINTS_ARE_LOCKED:
+    if _minor(wanted or pinned) < _TAINTS_ARE_LOCKED:
         return wanted
     if wanted:
         raise pytest.UsageError(f"Kubernetes {wanted} cannot run without device taints")
@@ -115,10 +115,18 @@ def pytest_collection_finish(session: pytest.Session) -> None:
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
-    """Skip a test with the marker `newer_kubernetes` if this run uses the old packaged release."""
+    """Skip a test that needs something that the Kubernetes of this run lacks."""
     marker = item.get_closest_marker("newer_kubernetes")
     if marker and _release(item.config).startswith(f"{packaged.RELEASE}."):
         pytest.skip(f"needs a newer Kubernetes than {packaged.RELEASE}, for {marker.args[0]}")
+    parameters = getattr(getattr(item, "callspec", None), "params", {}).values()
+    needs_v1beta1 = any(isinstance(value, str) and value == "v1beta1" for value in parameters)
+    if needs_v1beta1 and item.get_closest_marker("api") and _minor(_release(item.config)) >= 38:
+        pytest.skip("Kubernetes 1.38 has removed resource.k8s.io/v1beta1")
+
+
+def _minor(version: str) -> int:
+    return int(version.split(".")[1])
 
 
 def _release(config: pytest.Config) -> str:

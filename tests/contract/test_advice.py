@@ -29,7 +29,6 @@ NOT_RUN = {
     "lsof ": "the guest does not have that program",
     "cat /var/lib/bluetooth.liken.sh/tags": "only ./install writes that file",
     "{authorization.REMEDY}": "it needs MicroK8s",
-    "pip install ": "the guest cannot reach a registry",
     "--feature-gates=": "it is an option of Kubernetes' own programs",
     "kubectl bluetooth ": "test_plugin.py and test_operation.py run it on a terminal",
     "{workload.use} ": "it needs the web page; tests/deploy/test_web_guards.py runs it",

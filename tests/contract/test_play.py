@@ -32,7 +32,7 @@ def url(node_in_guest, adapter, tmp_path_factory):
     yield from page_with("restart,play", node_in_guest, adapter, tmp_path_factory)
 
 
-@pytest_asyncio.fixture(loop_scope="module")
+@pytest_asyncio.fixture(scope="module", loop_scope="module")
 async def phone(url, client, node_in_guest, large_programs_image, product):
     node = node_in_guest
     async with browser(client, "default", large_programs_image, product.logs) as made:
@@ -104,6 +104,7 @@ async def test_from_the_film_to_the_game_and_back(
     await deploy(game, "game", large_programs_image, "python3 /start/sdl.py 3")
     await game.kubectl("scale", "deployment/game", "--replicas=0")
     await game.plugin("use", "game", "--players=4")
+    await phone.tap("Controllers")
     await phone.sees(r"game\s+Stopped.*kodi\s+Running\s+It has Blue, Red\.")
 
     assert "It has Blue, Red." in await play(phone, "game", closes="kodi")

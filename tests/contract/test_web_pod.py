@@ -129,7 +129,7 @@ async def test_a_friends_pad_reaches_the_game_without_kubectl(
         "game",
         "--patch=spec: {template: {spec: {securityContext: {runAsUser: 65534}}}}",
     )
-    assert "Let the web page restart" in await game.plugin(
+    assert "web page restart deployment" in await game.plugin(
         "use", "deployment/game", "--players=4", "--timeout=170"
     )
     await game.restarts_with(the_gamepad)

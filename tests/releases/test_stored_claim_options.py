@@ -56,10 +56,13 @@ def test_the_record_has_the_place_and_the_numbers_of_mounted_nodes(stored) -> No
     assert (claimed.numbers, [node.minor for node in claimed.joysticks]) == ({(13, 73)}, [2])
 
 
-def test_the_cdi_file_has_the_nodes_and_the_entries_for_udev(stored) -> None:
+def test_the_cdi_file_has_the_nodes_and_the_entries_for_udev(stored, request) -> None:
     (claim,) = cdi.Store(stored.folder / "cdi-options", names.CDI_KIND).claims()
     (device,) = claim.devices
+    is_new = request.node.callspec.id == "today"
+    since_0_6_0 = {"/dev/input/by-request/pad/js": 2} if is_new else {}
     assert {node.path: node.minor for node in device.device_nodes} == {
+        **since_0_6_0,
         "/dev/input/event9": 73,
         "/dev/input/js2": 2,
         "/dev/input/by-request/pad/joystick": 73,

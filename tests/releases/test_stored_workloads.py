@@ -30,12 +30,13 @@ pytestmark = pytest.mark.parametrize(("release", "name"), SAMPLES)
 
 @pytest.fixture
 def objects(release, name, tmp_path) -> list:
-    """The workload, its template, and the Role and RoleBinding of the page."""
+    """The workload, its template, and a Role and a RoleBinding for each right of the page."""
     folder = HERE / release / "data"
     if release == "today":
         workloads.write(folder := tmp_path)
     found = json.loads((folder / f"{name}.json").read_text())
-    assert [item["kind"] for item in found[1:]] == ["ResourceClaimTemplate", "Role", "RoleBinding"]
+    rights = ["Role", "RoleBinding"] * (1 if release in ("0.3.0", "0.4.0", "0.5.0") else 2)
+    assert [item["kind"] for item in found[1:]] == ["ResourceClaimTemplate", *rights]
     return found
 
 
@@ -58,7 +59,8 @@ def test_undo_restores_the_workload_and_deletes_everything_else(objects, name):
 
 def test_a_second_use_replaces_the_template_and_undo_deletes_both(objects, name):
     changed = run_use(objects, replace(CASES[name].options, players=3))
-    (added,) = (item for item in changed[1:] if item not in objects)
+    templates = (item for item in changed if item["kind"] == "ResourceClaimTemplate")
+    (added,) = (item for item in templates if item not in objects)
     assert added["metadata"]["name"] in json.dumps(changed[0])
     assert objects[1]["metadata"]["name"] not in json.dumps(changed[0])
     assert undo(changed, name) == [CASES[name].workload]
@@ -82,9 +84,14 @@ async def test_the_page_finds_the_workload_by_its_template(objects):
     async def templates(_, *, label_selector):
         return [template] if label_selector in template["metadata"]["labels"] else []
 
+    async def review(_, asked):
+        is_restart = asked["spec"]["resourceAttributes"].get("subresource") != "scale"
+        return {"status": {"allowed": is_restart}}
+
     cluster = mock.Mock(clock=lambda: NOW)
     cluster.settings.allowed, cluster.api.list = {"restart"}, templates
     cluster.peripherals.items = {}
+    cluster.api.impersonating.return_value.create = review
     get = cluster.api.impersonating.return_value.get = mock.AsyncMock(return_value=workload)
     programs = await Programs(cluster).read(is_fresh=True)
     assert list(programs) == [f"{NAMESPACE}.{kind.lower()}.{name}"]

@@ -11,7 +11,7 @@ from tools.dev.shards import groups, parts, shards
 
 OPERATOR = "packages/operator/src/bluetooth_operator"
 CEL = "packages/draplugin/src/draplugin/cel/parser.py"
-CEL_SHARDS = ["draplugin-1.34", "oracles"]
+CEL_SHARDS = ["draplugin-1.34", "draplugin-1.38", "oracles"]
 
 
 @pytest.fixture(scope="module")
@@ -160,7 +160,7 @@ def test_a_shard_is_left_out_only_while_its_files_are_as_at_its_last_pass(commit
     assert changed.shards_to_run([first]) == CEL_SHARDS, "that run has tested an uncommitted edit"
     passes.record("oracles", passes.source())
     write("mkdocs.yml", "")
-    assert changed.shards_to_run([first]) == ["draplugin-1.34"]
+    assert changed.shards_to_run([first]) == CEL_SHARDS[:-1]
     write(CEL, "a = 2")
     assert changed.shards_to_run([first]) == CEL_SHARDS
 

@@ -5,11 +5,12 @@ from __future__ import annotations
 import re
 
 import pytest
-from draplugin.cel import NEWEST, OLDEST
+from draplugin.cel import NEWEST, OLDEST, parse_version
 from draplugin.driver.wire import DRA_SERVICES
 from draplugin.validation import SERVED
 
-from harness.cluster.binaries.follow import PINS, ROOT, moved
+from harness.cluster.binaries.follow import PINS, PYTHON_PINS, ROOT, moved, with_head
+from harness.cluster.plugin import release_without_taints
 
 PAGE = ROOT / "packages/draplugin/docs/kubernetes-versions.md"
 ROWS = [
@@ -20,7 +21,7 @@ ROWS = [
 
 
 def test_every_supported_release_has_a_row() -> None:
-    releases = [f"1.{minor}" for minor in range(OLDEST[1], NEWEST[1] + 1)]
+    releases = [f"1.{minor}" for minor in range(OLDEST[1], parse_version("1.999")[1] + 1)]
     assert [row[0] for row in ROWS] == releases
 
 
@@ -32,11 +33,39 @@ def test_a_row_has_the_versions_that_the_code_uses(row: list[str]) -> None:
     assert row[2] in DRA_SERVICES or release == OLDEST
 
 
-@pytest.mark.parametrize(("path", "pattern", "template"), PINS)
+@pytest.mark.parametrize(("path", "pattern", "template"), [*PINS, *PYTHON_PINS])
 def test_the_session_follow_kubernetes_finds_every_version(
     path: str, pattern: str, template: str
 ) -> None:
     text = (ROOT / path).read_text()
-    following = moved(text, pattern, template, f"1.{NEWEST[1] + 1}.5")
+    following = moved(text, pattern, template, "1.99.5")
     assert following != text
     assert moved(following, pattern, template, f"1.{NEWEST[1]}.2") != following
+
+
+THEIRS = """module k8s.io/kubernetes
+
+go 1.27.0
+
+replace (
+	k8s.io/api => ./staging/src/k8s.io/api
+	k8s.io/ktesting => ./staging/src/k8s.io/ktesting
+)
+"""
+
+
+@pytest.mark.parametrize(("folder", "replaces"), [("controlplane", True), ("oracle", False)])
+def test_a_go_mod_gets_the_go_and_the_modules_of_the_release(folder, replaces):
+    ours = (ROOT / "harness/cluster" / folder / "go.mod").read_text()
+    new = with_head(ours, "1.38.0-rc.0", THEIRS)
+    assert "\ngo 1.27.0\n" in new
+    assert ("replace k8s.io/ktesting => k8s.io/ktesting v0.38.0-rc.0\n" in new) is replaces
+    assert new.partition("\nrequire")[2] == ours.partition("\nrequire")[2]
+
+
+@pytest.mark.parametrize(
+    ("wanted", "pinned", "release"),
+    [(None, "v1.37.2", None), (None, "v1.38.0", "1.36"), ("1.34", "v1.38.0", "1.34")],
+)
+def test_a_run_without_taints_takes_a_release_that_can_switch_them_off(wanted, pinned, release):
+    assert release_without_taints(wanted, pinned) == release

@@ -5,6 +5,7 @@ The result contains one folder for each entry of `uploads.PARTS` that the tag ne
 
 from __future__ import annotations
 
+import json
 import os
 import shutil
 import subprocess
@@ -41,7 +42,7 @@ def package(tag: str, dist: Path, locations: Locations, architectures: Sequence[
 def for_index(tag: str, folder: Path, locations: Locations) -> Path:
     """Copy the tag's package to `folder` for PyPI, and return `folder`.
 
-    The links in the copied README lead to the public repository.
+    The links in the copied README, and the project's URLs, lead to the public repository.
     """
     source = Path("packages", tag.rpartition("-")[0])
     shutil.copytree(ROOT / source, folder, dirs_exist_ok=True)
@@ -49,6 +50,15 @@ def for_index(tag: str, folder: Path, locations: Locations) -> Path:
     shutil.copy(ROOT / ".gitignore", folder)
     text = manual.with_absolute_links(source / "README.md", f"{locations.repository}/blob/{tag}")
     (folder / "README.md").write_text(text)
+    urls = {
+        "Source": f"{locations.repository}/tree/{tag}/{source}",
+        "Documentation": locations.manual,
+        "Changelog": f"{locations.repository}/blob/{tag}/{source}/CHANGELOG.md",
+        "Issues": f"{locations.repository}/issues",
+    }
+    lines = (f"{name} = {json.dumps(url)}\n" for name, url in urls.items() if url)
+    with (folder / "pyproject.toml").open("a") as project:
+        project.writelines(("\n[project.urls]\n", *lines))
     return folder
 
 

@@ -1,6 +1,7 @@
 """A package index shows a README without the files beside it."""
 
 import re
+import tomllib
 
 import pytest
 
@@ -15,3 +16,11 @@ def test_each_link_leads_to_a_file_of_the_tag_or_to_another_site(name, tmp_path)
         path = link.removeprefix(f"https://example.com/r/blob/{name}-1.0.0/")
         assert link.startswith("https://")
         assert path == link or (ROOT / path).exists()
+
+
+def test_the_package_names_its_source_its_manual_and_its_issues(tmp_path):
+    locations = Locations("https://example.com/r", "", "https://example.com/manual")
+    folder = for_index("inputid-1.0.0", tmp_path, locations)
+    urls = tomllib.loads((folder / "pyproject.toml").read_text())["project"]["urls"]
+    assert urls["Source"] == "https://example.com/r/tree/inputid-1.0.0/packages/inputid"
+    assert {"Documentation", "Issues"} <= urls.keys()

@@ -14,10 +14,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"reflect"
 
 	resourceapi "k8s.io/api/resource/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apiserver/pkg/cel/environment"
+	draapi "k8s.io/dynamic-resource-allocation/api"
 	dracel "k8s.io/dynamic-resource-allocation/cel"
 )
 
@@ -84,15 +86,27 @@ func evaluate(q question, a *answer) {
 	a.Match = &match
 }
 
+// input converts the device as the scheduler does, so that it fits the types of each release.
 func (d device) input() (dracel.Device, error) {
-	made := dracel.Device{Driver: d.Driver, AllowMultipleAllocations: d.AllowMultipleAllocations, Attributes: d.Attributes}
-	made.Capacity = map[resourceapi.QualifiedName]resourceapi.DeviceCapacity{}
+	published := resourceapi.Device{Attributes: d.Attributes}
+	published.Capacity = map[resourceapi.QualifiedName]resourceapi.DeviceCapacity{}
 	for name, value := range d.Capacity {
 		quantity, err := resource.ParseQuantity(value.Value)
 		if err != nil {
-			return made, fmt.Errorf("capacity %s: %w", name, err)
+			return dracel.Device{}, fmt.Errorf("capacity %s: %w", name, err)
 		}
-		made.Capacity[name] = resourceapi.DeviceCapacity{Value: quantity}
+		published.Capacity[name] = resourceapi.DeviceCapacity{Value: quantity}
+	}
+	spec := resourceapi.ResourceSliceSpec{Driver: d.Driver, Devices: []resourceapi.Device{published}}
+	var slice draapi.ResourceSlice
+	if err := draapi.Convert_v1_ResourceSlice_To_api_ResourceSlice(&resourceapi.ResourceSlice{Spec: spec}, &slice, nil); err != nil {
+		return dracel.Device{}, err
+	}
+	converted := slice.Spec.Devices[0]
+	made := dracel.Device{Driver: d.Driver, AllowMultipleAllocations: d.AllowMultipleAllocations, Attributes: converted.Attributes, Capacity: converted.Capacity}
+	// This field exists from Kubernetes 1.38 on.
+	if lookup := reflect.ValueOf(&made).Elem().FieldByName("LookupUniqueString"); lookup.IsValid() {
+		lookup.Set(reflect.ValueOf(draapi.MakeUniqueString))
 	}
 	return made, nil
 }

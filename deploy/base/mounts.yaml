@@ -1,5 +1,5 @@
 # Lets kubectl apply warn about a container whose mounts collide with what its claim delivers. The plugin has the same
-# rules in shared/diagnosis/mount_collisions.py. A policy has one kind of parameter, so there is one for ResourceClaimTemplates and
+# rules in model/diagnosis/mount_collisions.py. A policy has one kind of parameter, so there is one for ResourceClaimTemplates and
 # one for ResourceClaims. Each runs for every such object in the namespace, so that other drivers get no warning.
 apiVersion: v1
 kind: List

@@ -12,9 +12,9 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any
 
-from kubectl_bluetooth.shared.diagnosis.cluster import Cluster, Workload, key_of, results
-from kubectl_bluetooth.shared.objects import GROUP, Peripheral, address_of
-from kubectl_bluetooth.workloads.template import Requirements, template
+from kubectl_bluetooth.model.claims.template import Requirements, template
+from kubectl_bluetooth.model.cluster import Cluster, Workload, key_of, results
+from kubectl_bluetooth.model.objects import GROUP, Peripheral, address_of
 
 from harness.cluster import standin
 from harness.cluster.client import ApiClient, Object

@@ -10,7 +10,7 @@ import tempfile
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 
-from kubectl_bluetooth.pair.digits import large
+from kubectl_bluetooth.commands.pair.digits import large
 
 from harness.bluetooth.controllers import Keyboard, OldKeyboard
 from harness.cluster.node.runner import Node

@@ -14,7 +14,7 @@ import aiohttp
 import pytest
 import pytest_asyncio
 from bluetooth_operator.kinds.resources import PERIPHERALS
-from kubectl_bluetooth.shared.login_secret import CERTIFICATE
+from kubectl_bluetooth.model.login_secret import CERTIFICATE
 
 from harness.bluetooth.controllers import DualSense, Keyboard
 from harness.cluster.components import KUBERNETES_SERVICE

@@ -9,12 +9,12 @@ import random
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from kubectl_bluetooth.devices.claim_command import device_class
-from kubectl_bluetooth.shared.diagnosis.cluster import Cluster, Workload
-from kubectl_bluetooth.shared.diagnosis.forecast import forecast
-from kubectl_bluetooth.shared.diagnosis.gains import playable
-from kubectl_bluetooth.shared.diagnosis.programs import allocated_to, program_of
-from kubectl_bluetooth.shared.diagnosis.turn import Restart, Start, Stop, to_play, to_restart
+from kubectl_bluetooth.model.claims.single_claim import device_class
+from kubectl_bluetooth.model.cluster import Cluster, Workload
+from kubectl_bluetooth.model.forecast.forecast import forecast
+from kubectl_bluetooth.model.forecast.gains import playable
+from kubectl_bluetooth.model.forecast.turn import Restart, Start, Stop, to_play, to_restart
+from kubectl_bluetooth.model.programs import allocated_to, program_of
 
 from harness.cluster import controlplane
 from harness.cluster.client import ApiClient

@@ -4,7 +4,7 @@ import os
 import struct
 
 import pytest
-from kubectl_bluetooth.test_command import probe
+from kubectl_bluetooth.commands.test import probe
 from uinputrelay._hidraw._filter import DUALSENSE, DUALSHOCK, at_rest, input_report
 
 MOTION = struct.pack("<6h", 90 * 16, -40 * 16, 3, 0, 8192, -4096)

@@ -12,7 +12,7 @@ from bluetooth_operator.config import Config
 from bluetooth_operator.kinds.bond_secret import parse_secret
 from bluezclient import Address
 from bluezclient.storage import Bond, reason_to_refuse
-from kubectl_bluetooth.keys import bluez_info
+from kubectl_bluetooth.commands.keys import bluez_info
 
 from harness.vm.terminal import Terminal
 from tools.manifests import CRDS, INSTALL

@@ -12,8 +12,8 @@ from bluetooth_web.routes import routes
 from bluetooth_web.server import serve
 from bluetooth_web.settings import Settings
 from draplugin.kube import Api
-from kubectl_bluetooth.shared.login_secret import CERTIFICATE
-from kubectl_bluetooth.shared.objects import DISCONNECT
+from kubectl_bluetooth.model.login_secret import CERTIFICATE
+from kubectl_bluetooth.model.objects import DISCONNECT
 
 from harness.cluster.client import DRY_RUN
 from harness.scenario import web

@@ -7,7 +7,7 @@ import sys
 from functools import partial
 
 import pytest
-from kubectl_bluetooth.shared.workloads import RESTART_POLICY, RESTARTER
+from kubectl_bluetooth.model.workloads import RESTART_POLICY, RESTARTER
 
 from harness.cluster import controlplane
 from harness.cluster.binaries import build

@@ -1,7 +1,7 @@
 """The page's right to stop and start programs, on the newest and the oldest Kubernetes."""
 
 import pytest
-from kubectl_bluetooth.shared.workloads import PLAY_POLICY, RESTARTER
+from kubectl_bluetooth.model.workloads import PLAY_POLICY, RESTARTER
 
 from harness.waiting import wait_until
 

@@ -4,8 +4,8 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from kubectl_bluetooth import logins
-from kubectl_bluetooth.shared.objects import name_of, parse_address
+from kubectl_bluetooth.commands import logins
+from kubectl_bluetooth.model.objects import name_of, parse_address
 
 from tools.manifests import DEPLOY
 from tools.render_manifests import CHART

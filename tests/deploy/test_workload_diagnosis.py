@@ -14,9 +14,9 @@ from typing import NamedTuple
 
 import pytest
 import yaml
-from kubectl_bluetooth import read_cluster
-from kubectl_bluetooth.doctor.workloads import findings
-from kubectl_bluetooth.kubectl import Kubectl
+from kubectl_bluetooth.cluster import read_cluster
+from kubectl_bluetooth.cluster.kubectl import Kubectl
+from kubectl_bluetooth.commands.doctor.workloads import findings
 
 from harness.cluster.scheduling import NO_INPUT_NODE
 from harness.waiting import wait_until

@@ -7,7 +7,7 @@ import base64
 from bluetooth_operator.kinds.adapter import Adapter
 from bluetooth_operator.kinds.bond_secret import StoredBond, parse_secret
 from bluetooth_operator.kinds.peripheral import Peripheral
-from kubectl_bluetooth.migrate.go_secrets import copies
+from kubectl_bluetooth.commands.migrate.go_secrets import copies
 
 from tools.compatibility.values import FILES, IDENTITY_FILE, PAD, RADIO
 

@@ -27,7 +27,7 @@ from bluetooth_operator.plan.actions import RepairStatus, SaveBond, UpdateClaimN
 from bluetooth_operator.plan.plan import plan
 from draplugin import cdi
 from inputid import Capabilities
-from kubectl_bluetooth.shared.objects import Request
+from kubectl_bluetooth.model.objects import Request
 from uinputrelay import (
     Axis,
     DesiredNode,

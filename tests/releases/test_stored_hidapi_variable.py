@@ -1,8 +1,8 @@
 """What a later `use` does with SDL's variable, which an earlier one has stored in a workload."""
 
 import pytest
-from kubectl_bluetooth.shared.diagnosis.privilege import ADDED, HIDAPI
-from kubectl_bluetooth.workloads.use import Options
+from kubectl_bluetooth.commands.use.command import Options
+from kubectl_bluetooth.model.diagnosis.privilege import ADDED, HIDAPI
 
 from tools.compatibility.samples.workloads import CASES, run_use
 

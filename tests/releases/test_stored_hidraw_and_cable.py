@@ -13,10 +13,10 @@ from bluetooth_operator.claims.prepared import prepared_controllers
 from bluetooth_operator.kinds.bond_secret import parse_secret
 from bluetooth_operator.kinds.peripheral import Peripheral
 from draplugin import cdi
-from kubectl_bluetooth.keys.restore_plan import Restore
-from kubectl_bluetooth.keys.stored import Objects
-from kubectl_bluetooth.shared import objects
-from kubectl_bluetooth.shared.diagnosis.selection import Selection
+from kubectl_bluetooth.cluster.stored_keys import Objects
+from kubectl_bluetooth.commands.keys.restore_plan import Restore
+from kubectl_bluetooth.model import objects
+from kubectl_bluetooth.model.claims.selection import Selection
 from uinputrelay import ReservedNumber, protocol
 from uinputrelay._hidraw._mirror import HidrawMirror
 from uinputrelay._hidraw._requests import Requests

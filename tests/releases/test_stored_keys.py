@@ -15,8 +15,8 @@ from bluetooth_operator.kinds.lease import parse_lease
 from bluetooth_operator.kinds.ledger import digests, receipt
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.plan.actions import Adopt
-from kubectl_bluetooth.keys import backup_files
-from kubectl_bluetooth.keys.adopt import _as_used
+from kubectl_bluetooth.commands.keys import backup_files
+from kubectl_bluetooth.commands.keys.adopt import _as_used
 
 from tools.compatibility.samples import BOND
 from tools.compatibility.values import FILES, NAMESPACE, PAD, RADIO

@@ -11,7 +11,7 @@ from aiohttp.test_utils import make_mocked_request
 from bluetooth_web import invitation_exchange
 from bluetooth_web.middleware import COOKIE, guard
 from bluetooth_web.pages import CLUSTER, Refusal
-from kubectl_bluetooth.logins import Login
+from kubectl_bluetooth.commands.logins import Login
 
 from tools.compatibility.samples.logins import cluster_with
 from tools.compatibility.values import CREATED, GUEST, INVITATION_CODE, NOW, SESSION_COOKIE

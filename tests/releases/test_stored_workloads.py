@@ -12,7 +12,7 @@ import pytest
 from bluetooth_operator.claims.parameters import Parameters
 from bluetooth_web.programs import Programs
 from draplugin.parameters import decode
-from kubectl_bluetooth.workloads.use import Options
+from kubectl_bluetooth.commands.use.command import Options
 
 from tools.compatibility.samples import workloads
 from tools.compatibility.samples.workloads import CASES, NAMESPACE, run_use

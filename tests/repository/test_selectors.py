@@ -4,7 +4,7 @@ import itertools
 
 import pytest
 from draplugin.explain.matching import evaluate
-from kubectl_bluetooth.shared.selectors import may_match
+from kubectl_bluetooth.model.selectors import may_match
 
 OURS = 'device.attributes["bluetooth.liken.sh"]'
 UNDERSTOOD = [

@@ -59,7 +59,7 @@ def doctor_keys() -> Iterator[Item]:
     These commands need a cluster, so the keys are read from the dataclasses that they print.
     """
     from bluetooth_operator.doctor.finding import Finding as OfNode
-    from kubectl_bluetooth.shared.finding import Finding as OfCluster
+    from kubectl_bluetooth.model.finding import Finding as OfCluster
 
     for command, finding in (("bluetooth-operator", OfNode), ("kubectl-bluetooth", OfCluster)):
         yield from (

@@ -7,9 +7,9 @@ from pathlib import Path
 from typing import Any
 from unittest import mock
 
-from kubectl_bluetooth.migrate import command as migrate
-from kubectl_bluetooth.migrate import go_secrets
-from kubectl_bluetooth.migrate.plan import Found
+from kubectl_bluetooth.commands.migrate import command as migrate
+from kubectl_bluetooth.commands.migrate import go_secrets
+from kubectl_bluetooth.commands.migrate.plan import Found
 
 from ..values import FILES, IDENTITY_FILE, NAMESPACE, PAD, RADIO, api_objects
 from .files import write_json

@@ -23,8 +23,8 @@ from bluetooth_operator.plan.actions import WriteStatus
 from bluetooth_operator.plan.plan import plan
 from draplugin import Prepared, cdi
 from draplugin.parameters import decode
-from kubectl_bluetooth.keys import backup
-from kubectl_bluetooth.keys.stored import Objects
+from kubectl_bluetooth.cluster.stored_keys import Objects
+from kubectl_bluetooth.commands.keys import backup
 from uinputrelay import HidrawState, PeripheralState, protocol
 from uinputrelay._hidraw import _device, _filter, _requests
 from uinputrelay._hidraw._mirror import HidrawMirror

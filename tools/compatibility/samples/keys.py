@@ -18,8 +18,9 @@ from bluetooth_operator.bonds.preexisting_bonds import found_bonds
 from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
 from bluetooth_operator.kinds.lease import lease_manifest
 from bluetooth_operator.kinds.ledger import digests, receipt
-from kubectl_bluetooth.keys import backup, stored
-from kubectl_bluetooth.keys.restore_plan import Restore, Step
+from kubectl_bluetooth.cluster import stored_keys
+from kubectl_bluetooth.commands.keys import backup
+from kubectl_bluetooth.commands.keys.restore_plan import Restore, Step
 
 from ..values import NAMESPACE, NODE, NODE_REFERENCE, NOW, PAD, RADIO, api_objects
 from .files import write_json
@@ -40,12 +41,12 @@ def write(folder: Path) -> None:
     peripheral = api_objects()["Peripheral"]
     blocked = {**peripheral, "spec": {"alias": "Sofa Pad", "trusted": False}}
     secrets = {bond.name: _secret(bond) for bond in (BOND, held)}
-    cluster = stored.Objects({RADIO.dashes: adapter}, {PAD.dashes: blocked}, secrets)
-    with mock.patch.multiple(stored, read=lambda *_: cluster, served_kinds=lambda _: set()):
+    cluster = stored_keys.Objects({RADIO.dashes: adapter}, {PAD.dashes: blocked}, secrets)
+    with mock.patch.multiple(stored_keys, read=lambda *_: cluster, served_kinds=lambda _: set()):
         backup.backup(mock.Mock(), mock.Mock(), str(folder / "backup-keys.json"), force=False)
     (folder / "backup-keys.json").chmod(0o644)
-    saved = stored.Objects(peripherals={PAD.dashes: stored.portable(blocked)})
-    (step,) = Restore(saved, stored.Objects(), has_crds=False).plan()
+    saved = stored_keys.Objects(peripherals={PAD.dashes: stored_keys.portable(blocked)})
+    (step,) = Restore(saved, stored_keys.Objects(), has_crds=False).plan()
     assert isinstance(step, Step)
     write_json(folder, "secret-spec", step.body)
     found_bonds(folder, [(RADIO, PAD)])

@@ -10,7 +10,7 @@ from typing import Any
 from unittest import mock
 
 from bluetooth_web.invitation_exchange import exchange
-from kubectl_bluetooth.logins import invite
+from kubectl_bluetooth.commands.logins import invite
 
 from ..values import CREATED, GUEST, INVITATION_CODE, NOW, SESSION_COOKIE
 from .files import write_json

@@ -13,9 +13,9 @@ from pathlib import Path
 from typing import Any, NamedTuple
 from unittest import mock
 
-from kubectl_bluetooth import rollout
-from kubectl_bluetooth.kubectl import Kubectl, Object
-from kubectl_bluetooth.workloads.use import Options, use
+from kubectl_bluetooth.cluster import rollout
+from kubectl_bluetooth.cluster.kubectl import Kubectl, Object
+from kubectl_bluetooth.commands.use.command import Options, use
 
 from ..values import CLAIM, api_objects
 from .files import write_json

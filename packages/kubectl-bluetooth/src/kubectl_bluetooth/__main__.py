@@ -13,10 +13,11 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from . import __version__, argument_types, printed_commands
-from .kubectl import Kubectl, KubectlError
+from . import __version__
+from .arguments import values
+from .cluster.kubectl import Kubectl, KubectlError
 from .problem import FAILED, INTERRUPTED, OK, USAGE, Problem
-from .terminal import WAITING, Terminal
+from .terminal import WAITING, Terminal, printed_commands
 
 EPILOG = """\
 exit status:
@@ -240,7 +241,7 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
     add("--js0", action="store_true", help=text)
     add(
         "--end-after",
-        type=argument_types.duration,
+        type=values.duration,
         default=0,
         metavar="DURATION",
         help=(
@@ -264,7 +265,7 @@ def _add_use_options(command: argparse.ArgumentParser) -> None:
     add("--force", action="store_true", help=text)
     add(
         "--timeout",
-        type=argument_types.duration,
+        type=values.duration,
         default=120,
         metavar="SECONDS",
         help="how long to wait for the pod; the default is 120, and 0 does not wait",
@@ -288,7 +289,7 @@ def _add_switch_options(command: argparse.ArgumentParser) -> None:
     add("--dry-run", action="store_true", help="print what would be done, and change nothing")
     add(
         "--timeout",
-        type=argument_types.duration,
+        type=values.duration,
         default=120,
         metavar="SECONDS",
         help="how long to wait for the pod; the default is 120, and 0 does not wait",
@@ -347,7 +348,7 @@ def _add_test_options(command: argparse.ArgumentParser) -> None:
     text = "how long to wait for the pod; the default is 120"
     add(
         "--timeout",
-        type=argument_types.duration,
+        type=values.duration,
         default=120,
         metavar="SECONDS",
         help=text,
@@ -383,7 +384,7 @@ def _add_key_options(*commands: argparse.ArgumentParser) -> None:
     )
     restore.add_argument(
         "--replace",
-        type=argument_types.address,
+        type=values.address,
         action="append",
         default=[],
         metavar="ADDRESS",
@@ -429,20 +430,20 @@ def _add_import_options(command: argparse.ArgumentParser) -> None:
     add(
         "--device",
         dest="chosen",
-        type=argument_types.address,
+        type=values.address,
         help="import only this device; can be repeated",
         **addresses,
     )
     add(
         "--adapter",
-        type=argument_types.address,
+        type=values.address,
         default="",
         metavar="ADDRESS",
         help="import only the devices of this radio",
     )
     add(
         "--share",
-        type=lambda text: text if text == "none" else argument_types.address(text),
+        type=lambda text: text if text == "none" else values.address(text),
         help=(
             "a device that keeps working on the node itself, or the word none; can be repeated;"
             " by default keyboards, mice and input devices of an unknown kind keep working there"
@@ -464,7 +465,7 @@ def _add_import_options(command: argparse.ArgumentParser) -> None:
 
 def _window(text: str) -> int:
     """Parse the duration of `pair --for` into seconds, and reject it if it is out of range."""
-    if not SHORTEST <= (seconds := argument_types.duration(text)) <= LONGEST:
+    if not SHORTEST <= (seconds := values.duration(text)) <= LONGEST:
         message = f"A radio can listen for {SHORTEST} to {LONGEST} seconds, not for {seconds}."
         raise argparse.ArgumentTypeError(message)
     return seconds
@@ -547,7 +548,7 @@ def _parameters(options: argparse.Namespace) -> dict[str, object]:
 
 def _add_pair_options(command: argparse.ArgumentParser) -> None:
     address: dict[str, Any] = {
-        "type": argument_types.address,
+        "type": values.address,
         "default": "",
         "metavar": "ADDRESS",
     }
@@ -620,7 +621,7 @@ def run(options: argparse.Namespace) -> int:
     terminal = Terminal(partial(_runnable, options))
     match options.command:
         case "pair":
-            from .pair.command import Options, pair
+            from .commands.pair.command import Options, pair
 
             options.device = options.device or options.chosen
             names = ("adapter", "device", "pattern", "seconds", "output")
@@ -628,17 +629,17 @@ def run(options: argparse.Namespace) -> int:
                 kubectl, terminal, Options(**{name: getattr(options, name) for name in names})
             )
         case "use":
-            from .workloads import use
+            from .commands.use import command
 
-            given = {field.name: getattr(options, field.name) for field in fields(use.Options)}
-            return use.use(kubectl, terminal, use.Options(**given))
+            given = {field.name: getattr(options, field.name) for field in fields(command.Options)}
+            return command.use(kubectl, terminal, command.Options(**given))
         case "switch":
-            from .workloads import switch
+            from .commands import switch
 
             given = {field.name: getattr(options, field.name) for field in fields(switch.Options)}
             return switch.switch(kubectl, terminal, switch.Options(**given))
         case "test":
-            from .test_command.command import try_device
+            from .commands.test.command import try_device
 
             arguments = (options.device, options.image, options.device_class, options.timeout)
             return try_device(kubectl, terminal, *arguments, hidraw=options.hidraw)
@@ -649,58 +650,56 @@ def run(options: argparse.Namespace) -> int:
         case "backup" | "restore" | "adopt" | "import":
             return _run_for_keys(options, kubectl, terminal)
         case "migrate":
-            from .migrate.command import migrate
+            from .commands.migrate.command import migrate
 
             settings = {name: getattr(options, name) for name in ("dry_run", "yes", "backup")}
             return migrate(kubectl, terminal, **settings)
         case _:
-            from .doctor.command import doctor
+            from .commands.doctor.command import doctor
 
             return doctor(kubectl, terminal, options.output, shows_all=options.shows_all)
 
 
 def _run_for_devices(options: argparse.Namespace, kubectl: Kubectl, terminal: Terminal) -> int:
     if options.command == "claim" and "hidraw" in options.discovery:
-        from .devices.hidraw_parameters import WARNINGS
+        from .model.claims.hidraw_parameters import WARNINGS
 
         terminal.say("\n".join(WARNINGS))
     match options.command:
         case "list":
-            from .devices.listing import list_peripherals
+            from .commands.listing import list_peripherals
 
             return list_peripherals(kubectl, terminal, options.output)
         case "watch":
-            from .devices.listing import watch_peripherals
+            from .commands.listing import watch_peripherals
 
             return watch_peripherals(kubectl, terminal, options.output)
         case "unpair":
-            from .devices.unpair import unpair
+            from .commands.unpair.command import unpair
 
             return unpair(kubectl, terminal, options.device, options.force)
         case "block" | "unblock":
-            from .devices.block import set_blocked
+            from .commands.block import set_blocked
 
             return set_blocked(kubectl, terminal, options.device, options.command == "block")
         case "disconnect":
-            from .devices.disconnect import disconnect
+            from .commands.disconnect import disconnect
 
             return disconnect(kubectl, terminal, options.device)
         case "rename":
-            from .devices.rename import rename
+            from .commands.rename import rename
 
             return rename(kubectl, terminal, options.device, options.name, options.yes)
         case "claim" if options.preset or options.players:
-            from .workloads import printed_claim
+            from .commands.claim import preset
 
-            given = {
-                field.name: getattr(options, field.name) for field in fields(printed_claim.Options)
-            }
-            chosen = printed_claim.Options(**given)
-            return printed_claim.print_claim(kubectl, terminal, chosen, _parameters(options))
+            given = {field.name: getattr(options, field.name) for field in fields(preset.Options)}
+            chosen = preset.Options(**given)
+            return preset.print_claim(kubectl, terminal, chosen, _parameters(options))
         case "claim" if not options.device:
             raise Problem("Name a device, or add --preset or --players for any that fits.", USAGE)
         case _:
-            from .devices.claim_command import print_claim
+            from .commands.claim.device import print_claim
 
             arguments = (options.device, options.name, options.template, options.output)
             return print_claim(
@@ -709,7 +708,7 @@ def _run_for_devices(options: argparse.Namespace, kubectl: Kubectl, terminal: Te
 
 
 def _run_for_keys(options: argparse.Namespace, kubectl: Kubectl, terminal: Terminal) -> int:
-    from .keys import adopt, backup, importing, restore
+    from .commands.keys import adopt, backup, importing, restore
 
     if options.command == "import":
         given = {field.name: getattr(options, field.name) for field in fields(importing.Options)}
@@ -725,7 +724,7 @@ def _run_for_keys(options: argparse.Namespace, kubectl: Kubectl, terminal: Termi
 
 
 def _run_for_logins(options: argparse.Namespace, kubectl: Kubectl, terminal: Terminal) -> int:
-    from . import logins
+    from .commands import logins
 
     if options.command == "invite":
         return logins.invite(kubectl, terminal, options.name, options.url, options.link_only)

@@ -12,8 +12,8 @@ import sys
 from collections.abc import Iterator, Mapping, Sequence
 
 from .__main__ import DISCOVERY, parser
-from .kubectl import Kubectl, KubectlError
-from .shared.objects import ADAPTERS, PERIPHERALS
+from .cluster.kubectl import Kubectl, KubectlError
+from .model.objects import ADAPTERS, PERIPHERALS
 
 NO_FILES = ":4"  # Cobra's ShellCompDirectiveNoFileComp
 # The name of an option or argument -> the kind of object whose names complete its value.

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from kubectl_bluetooth.kubectl import Event, Kubectl, KubectlError, Object
+from kubectl_bluetooth.cluster.kubectl import Event, Kubectl, KubectlError, Object
 from kubectl_bluetooth.terminal import Terminal
 
 RECORDED = Path(__file__).parent / "recorded"

@@ -6,14 +6,14 @@ tests/deploy/test_forecast.py compares the forecast with the real scheduler.
 import json
 from dataclasses import dataclass, field, replace
 
-from kubectl_bluetooth.devices.claim_command import device_class
-from kubectl_bluetooth.kubectl import Kubectl
-from kubectl_bluetooth.shared.diagnosis.cluster import Cluster, Workload, key_of
-from kubectl_bluetooth.shared.diagnosis.forecast import forecast
-from kubectl_bluetooth.shared.diagnosis.programs import program_of
-from kubectl_bluetooth.shared.objects import Peripheral
+from kubectl_bluetooth.cluster.kubectl import Kubectl
+from kubectl_bluetooth.model.claims.single_claim import device_class
+from kubectl_bluetooth.model.claims.template import Requirements, template
+from kubectl_bluetooth.model.cluster import Cluster, Workload, key_of
+from kubectl_bluetooth.model.forecast.forecast import forecast
+from kubectl_bluetooth.model.objects import Peripheral
+from kubectl_bluetooth.model.programs import program_of
 from kubectl_bluetooth.terminal import Terminal
-from kubectl_bluetooth.workloads.template import Requirements, template
 
 from .conftest import refused
 

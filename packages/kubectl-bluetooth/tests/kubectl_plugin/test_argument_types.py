@@ -3,11 +3,13 @@
 import argparse
 
 import pytest
-from kubectl_bluetooth import __main__, argument_types, printed_commands, problem
-from kubectl_bluetooth.devices.lookup import matching
-from kubectl_bluetooth.keys import backup, importing
-from kubectl_bluetooth.shared.objects import Peripheral
-from kubectl_bluetooth.workloads.use_arguments import workload_and_devices
+from kubectl_bluetooth import __main__, problem
+from kubectl_bluetooth.arguments import values
+from kubectl_bluetooth.cluster.lookup import matching
+from kubectl_bluetooth.cluster.workload_lookup import workload_and_devices
+from kubectl_bluetooth.commands.keys import backup, importing
+from kubectl_bluetooth.model.objects import Peripheral
+from kubectl_bluetooth.terminal import printed_commands
 
 from .conftest import RecordedKubectl
 
@@ -62,15 +64,15 @@ def test_a_workload_is_named_as_in_kubectl(words, exists, call, devices):
     [("0", 0), ("90", 90), ("180s", 180), ("5m", 300), ("1m30s", 90), ("1.5m", 90), ("2h", 7200), ("3 min", 180), ("500ms", 1)],
 )  # fmt: skip
 def test_durations(text, seconds):
-    assert argument_types.duration(text) == seconds
+    assert values.duration(text) == seconds
 
 
 @pytest.mark.parametrize("text", [PAD.lower(), "a0-ab-51-33-b7-12", "A0AB5133B712", "dev_A0_AB_51_33_B7_12", f" {PAD} "])  # fmt: skip
 def test_addresses(text):
-    assert argument_types.address(text) == PAD
+    assert values.address(text) == PAD
 
 
-@pytest.mark.parametrize("reader", [argument_types.duration, argument_types.address])
+@pytest.mark.parametrize("reader", [values.duration, values.address])
 @pytest.mark.parametrize("text", ["soon", "-5", "5d", "1m30", "\u0663", PAD[:-1], f"{PAD}:00"])
 def test_other_texts_are_refused_with_an_example(reader, text):
     with pytest.raises(argparse.ArgumentTypeError, match="such as"):

@@ -7,16 +7,17 @@ from functools import partial
 import pytest
 import yaml
 from kubectl_bluetooth import __main__, problem
-from kubectl_bluetooth.devices.claim_command import claim, print_claim
-from kubectl_bluetooth.devices.listing import list_peripherals
-from kubectl_bluetooth.devices.lookup import find
-from kubectl_bluetooth.devices.rename import rename
-from kubectl_bluetooth.devices.unpair import unpair
-from kubectl_bluetooth.kubectl import Event
-from kubectl_bluetooth.pair.command import Options, pair
-from kubectl_bluetooth.printed_commands import runnable
-from kubectl_bluetooth.shared.objects import PERIPHERALS, Peripheral
+from kubectl_bluetooth.cluster.kubectl import Event
+from kubectl_bluetooth.cluster.lookup import find
+from kubectl_bluetooth.commands.claim.device import print_claim
+from kubectl_bluetooth.commands.listing import list_peripherals
+from kubectl_bluetooth.commands.pair.command import Options, pair
+from kubectl_bluetooth.commands.rename import rename
+from kubectl_bluetooth.commands.unpair.command import unpair
+from kubectl_bluetooth.model.claims.single_claim import claim
+from kubectl_bluetooth.model.objects import PERIPHERALS, Peripheral
 from kubectl_bluetooth.terminal import Terminal
+from kubectl_bluetooth.terminal.printed_commands import runnable
 
 from .conftest import RecordedKubectl, refused
 from .test_pair import ANSWERS, RADIO, REQUESTS
@@ -118,7 +119,8 @@ def test_the_wide_list_has_the_radio(terminal, capsys):
 def test_options_can_precede_the_command_and_an_address_can_follow_pair(monkeypatch):
     seen = []
     monkeypatch.setattr(
-        "kubectl_bluetooth.pair.command.pair", lambda k, _, o: seen.append((k.namespace, o.device))
+        "kubectl_bluetooth.commands.pair.command.pair",
+        lambda k, _, o: seen.append((k.namespace, o.device)),
     )
     __main__.main(["-n", "play", "pair", PAD])
     assert seen == [("play", PAD)]

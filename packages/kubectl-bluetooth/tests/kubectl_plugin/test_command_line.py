@@ -7,8 +7,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from kubectl_bluetooth import __main__, completion, printed_commands, problem
-from kubectl_bluetooth.kubectl import Kubectl, KubectlError
+from kubectl_bluetooth import __main__, completion, problem
+from kubectl_bluetooth.cluster.kubectl import Kubectl, KubectlError
+from kubectl_bluetooth.terminal import printed_commands
 
 from .conftest import refused
 

@@ -1,10 +1,10 @@
 """Which container of a workload gets the claim, and which paths its program has to open."""
 
 import pytest
+from kubectl_bluetooth.commands.use import fixed_paths, workload_patch
+from kubectl_bluetooth.commands.use.container_choice import container_of
+from kubectl_bluetooth.model.claims.template import Requirements, template
 from kubectl_bluetooth.problem import Problem
-from kubectl_bluetooth.workloads import fixed_paths, workload_patch
-from kubectl_bluetooth.workloads.container_choice import container_of
-from kubectl_bluetooth.workloads.template import Requirements, template
 
 from .household import GAME
 

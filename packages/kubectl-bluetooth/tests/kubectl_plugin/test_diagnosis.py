@@ -6,30 +6,21 @@ from dataclasses import replace
 
 import pytest
 from kubectl_bluetooth import __main__
-from kubectl_bluetooth.devices.claim_command import device_class
+from kubectl_bluetooth.commands.use import mount_removal
+from kubectl_bluetooth.commands.use.container_choice import container_of
+from kubectl_bluetooth.model.claims.selection import Selection
+from kubectl_bluetooth.model.claims.selection_change import combined
+from kubectl_bluetooth.model.claims.selector_mismatch import ATTRIBUTES, GAMEPAD, REMOTE, mismatch
+from kubectl_bluetooth.model.claims.single_claim import device_class
+from kubectl_bluetooth.model.claims.template import Requirements, knows_order_paired, template
+from kubectl_bluetooth.model.cluster import Cluster, Workload
+from kubectl_bluetooth.model.diagnosis import mount_collisions
+from kubectl_bluetooth.model.diagnosis.containers import not_running
+from kubectl_bluetooth.model.diagnosis.rename_warning import broken_by_rename
+from kubectl_bluetooth.model.objects import Condition, Peripheral
+from kubectl_bluetooth.model.programs import Program
+from kubectl_bluetooth.model.selectors import may_match
 from kubectl_bluetooth.problem import Problem
-from kubectl_bluetooth.shared.diagnosis import mount_collisions
-from kubectl_bluetooth.shared.diagnosis.cluster import Cluster, Workload
-from kubectl_bluetooth.shared.diagnosis.containers import not_running
-from kubectl_bluetooth.shared.diagnosis.programs import Program
-from kubectl_bluetooth.shared.diagnosis.rename_warning import broken_by_rename
-from kubectl_bluetooth.shared.diagnosis.selection import Selection
-from kubectl_bluetooth.shared.diagnosis.selector_mismatch import (
-    ATTRIBUTES,
-    GAMEPAD,
-    REMOTE,
-    mismatch,
-)
-from kubectl_bluetooth.shared.objects import Condition, Peripheral
-from kubectl_bluetooth.shared.selectors import may_match
-from kubectl_bluetooth.workloads import mount_removal
-from kubectl_bluetooth.workloads.container_choice import container_of
-from kubectl_bluetooth.workloads.selection_change import combined
-from kubectl_bluetooth.workloads.template import (
-    Requirements,
-    knows_order_paired,
-    template,
-)
 
 GAME = Workload("games", "deployment", "game")
 PAD = {"input": True, "joystick": True, "inputKind": "gamepad", "name": "Ben"}

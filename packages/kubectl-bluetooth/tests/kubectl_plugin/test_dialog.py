@@ -6,9 +6,15 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from kubectl_bluetooth.pair.dialog import Declined, Dialog, Question, progress_lines, question
-from kubectl_bluetooth.pair.digits import large
-from kubectl_bluetooth.shared.objects import Request, SeenDevice
+from kubectl_bluetooth.commands.pair.dialog import (
+    Declined,
+    Dialog,
+    Question,
+    progress_lines,
+    question,
+)
+from kubectl_bluetooth.commands.pair.digits import large
+from kubectl_bluetooth.model.objects import Request, SeenDevice
 
 from .conftest import objects
 

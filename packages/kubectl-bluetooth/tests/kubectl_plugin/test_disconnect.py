@@ -3,10 +3,10 @@
 import copy
 
 import pytest
-from kubectl_bluetooth.devices.disconnect import disconnect
-from kubectl_bluetooth.kubectl import Event
+from kubectl_bluetooth.cluster.kubectl import Event
+from kubectl_bluetooth.commands.disconnect import disconnect
+from kubectl_bluetooth.model.objects import DISCONNECT
 from kubectl_bluetooth.problem import Problem
-from kubectl_bluetooth.shared.objects import DISCONNECT
 from kubectl_bluetooth.terminal import operator_timeout
 
 from .conftest import RecordedKubectl

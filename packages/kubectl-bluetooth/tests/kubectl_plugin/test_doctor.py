@@ -8,18 +8,18 @@ from dataclasses import asdict
 from typing import Any
 
 import pytest
-from kubectl_bluetooth import printed_commands, problem
-from kubectl_bluetooth.devices import listing
-from kubectl_bluetooth.devices.claim_command import device_class
-from kubectl_bluetooth.doctor import cluster as checks
-from kubectl_bluetooth.doctor import devices, host_bus
-from kubectl_bluetooth.doctor.cluster import adapters
-from kubectl_bluetooth.doctor.command import doctor
-from kubectl_bluetooth.doctor.summary import summary
-from kubectl_bluetooth.kubectl import Kubectl
-from kubectl_bluetooth.shared.finding import Finding, Unchecked
-from kubectl_bluetooth.shared.objects import Peripheral
-from kubectl_bluetooth.terminal import Terminal
+from kubectl_bluetooth import problem
+from kubectl_bluetooth.cluster.kubectl import Kubectl
+from kubectl_bluetooth.commands import listing
+from kubectl_bluetooth.commands.doctor import cluster as checks
+from kubectl_bluetooth.commands.doctor import devices, host_bus
+from kubectl_bluetooth.commands.doctor.cluster import adapters
+from kubectl_bluetooth.commands.doctor.command import doctor
+from kubectl_bluetooth.commands.doctor.summary import summary
+from kubectl_bluetooth.model.claims.single_claim import device_class
+from kubectl_bluetooth.model.finding import Finding, Unchecked
+from kubectl_bluetooth.model.objects import Peripheral
+from kubectl_bluetooth.terminal import Terminal, printed_commands
 
 from .conftest import OBJECTS, RecordedKubectl, objects, refused
 from .household import App, household

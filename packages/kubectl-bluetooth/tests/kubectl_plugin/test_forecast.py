@@ -3,10 +3,10 @@
 import re
 
 import pytest
-from kubectl_bluetooth.doctor.workloads import findings
-from kubectl_bluetooth.shared.diagnosis.checks import diagnose
-from kubectl_bluetooth.shared.diagnosis.managers import manager_of, source_of
-from kubectl_bluetooth.shared.diagnosis.programs import program_of
+from kubectl_bluetooth.commands.doctor.workloads import findings
+from kubectl_bluetooth.model.diagnosis.checks import diagnose
+from kubectl_bluetooth.model.managers import manager_of, source_of
+from kubectl_bluetooth.model.programs import program_of
 
 from .household import GAME, NAMES, App, as_the_page_sees, forecast_of, household, stopped, words
 
@@ -121,7 +121,7 @@ def test_the_forecast_says_what_it_does_not_know_and_blocks_nothing(part):
 
 
 def test_a_claim_that_is_too_hard_to_search_is_unknown(monkeypatch):
-    monkeypatch.setattr("kubectl_bluetooth.shared.diagnosis.allocation._MOST_CHOICES", 5)
+    monkeypatch.setattr("kubectl_bluetooth.model.forecast.allocation._MOST_CHOICES", 5)
     found = forecast_of(household("red blue green pink", game=stopped(claim=requests(5))))
     assert (found.obstacle, "too many requests" in found.doubt) == (None, True)
 

@@ -6,14 +6,16 @@ from unittest.mock import Mock
 import pytest
 import yaml
 from kubectl_bluetooth import __main__
-from kubectl_bluetooth.devices.claim_command import claim, to_text
+from kubectl_bluetooth.cluster.claim_output import to_text
+from kubectl_bluetooth.commands.use import command, hidraw_option
+from kubectl_bluetooth.model.claims import selection_change
+from kubectl_bluetooth.model.claims.selection import Selection
+from kubectl_bluetooth.model.claims.selector_mismatch import ATTRIBUTES, fits
+from kubectl_bluetooth.model.claims.single_claim import claim
+from kubectl_bluetooth.model.claims.template import Requirements, template
+from kubectl_bluetooth.model.cluster import Cluster, devices_of
+from kubectl_bluetooth.model.programs import Program
 from kubectl_bluetooth.problem import USAGE, Problem
-from kubectl_bluetooth.shared.diagnosis.cluster import Cluster, devices_of
-from kubectl_bluetooth.shared.diagnosis.programs import Program
-from kubectl_bluetooth.shared.diagnosis.selection import Selection
-from kubectl_bluetooth.shared.diagnosis.selector_mismatch import ATTRIBUTES, fits
-from kubectl_bluetooth.workloads import hidraw_option, selection_change, use
-from kubectl_bluetooth.workloads.template import Requirements, template
 
 from .conftest import RecordedKubectl
 from .test_peripherals import READY
@@ -82,7 +84,9 @@ def test_the_option_is_refused_without_a_gamepad_for_a_game(preset, requirements
 @pytest.mark.parametrize("option", ["undo", "page_only"])
 def test_the_option_is_refused_where_no_controller_is_given(option):
     with pytest.raises(Problem, match="needs only the workload"):
-        use.use(Mock(), Mock(), use.Options("deployment/game", hidraw=True, **{option: True}))
+        command.use(
+            Mock(), Mock(), command.Options("deployment/game", hidraw=True, **{option: True})
+        )
 
 
 @pytest.mark.parametrize(

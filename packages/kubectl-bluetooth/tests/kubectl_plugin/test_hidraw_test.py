@@ -3,10 +3,10 @@
 from unittest.mock import MagicMock, Mock
 
 import pytest
+from kubectl_bluetooth.commands.test import command, pod
+from kubectl_bluetooth.commands.test.device_test import DeviceTest
+from kubectl_bluetooth.commands.test.sensors import Sensors
 from kubectl_bluetooth.problem import UNFINISHED, Problem
-from kubectl_bluetooth.test_command import command, pod
-from kubectl_bluetooth.test_command.device_test import DeviceTest
-from kubectl_bluetooth.test_command.sensors import Sensors
 
 from .conftest import RecordedKubectl, refused
 from .test_device_test import PRESS

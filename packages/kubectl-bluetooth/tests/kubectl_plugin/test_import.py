@@ -4,8 +4,8 @@ import base64
 import os
 
 import pytest
-from kubectl_bluetooth.keys import bluez_folder, bluez_info, import_plan
-from kubectl_bluetooth.keys.stored import BLOCKED, Objects
+from kubectl_bluetooth.cluster.stored_keys import BLOCKED, Objects
+from kubectl_bluetooth.commands.keys import bluez_folder, bluez_info, import_plan
 from kubectl_bluetooth.problem import Problem
 
 RADIO, OLD_RADIO, PAD = "04:4A:69:66:92:27", "00:1A:7D:DA:71:13", "E0:AB:51:33:B7:12"

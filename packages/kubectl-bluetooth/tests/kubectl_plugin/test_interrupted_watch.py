@@ -6,7 +6,7 @@ import os
 import sys
 import threading
 
-from kubectl_bluetooth.kubectl import Kubectl
+from kubectl_bluetooth.cluster.kubectl import Kubectl
 
 
 def wait_once(step, results):

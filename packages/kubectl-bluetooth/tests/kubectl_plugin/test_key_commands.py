@@ -5,11 +5,8 @@ import json
 import stat
 
 import pytest
-from kubectl_bluetooth.keys.adopt import adopt
-from kubectl_bluetooth.keys.backup import backup
-from kubectl_bluetooth.keys.key_comparison import has_same_key
-from kubectl_bluetooth.keys.restore import restore
-from kubectl_bluetooth.keys.stored import (
+from kubectl_bluetooth.cluster.kubectl import Kubectl, KubectlError
+from kubectl_bluetooth.cluster.stored_keys import (
     BLOCKED,
     HELD,
     IDENTITY,
@@ -19,12 +16,15 @@ from kubectl_bluetooth.keys.stored import (
     REQUEST,
     new_secret,
 )
-from kubectl_bluetooth.keys.target import _remedy
-from kubectl_bluetooth.kubectl import Kubectl, KubectlError
-from kubectl_bluetooth.migrate import command
-from kubectl_bluetooth.migrate.plan import Found
+from kubectl_bluetooth.commands.keys.adopt import adopt
+from kubectl_bluetooth.commands.keys.backup import backup
+from kubectl_bluetooth.commands.keys.key_comparison import has_same_key
+from kubectl_bluetooth.commands.keys.restore import restore
+from kubectl_bluetooth.commands.keys.target import _remedy
+from kubectl_bluetooth.commands.migrate import command
+from kubectl_bluetooth.commands.migrate.plan import Found
+from kubectl_bluetooth.model.objects import GROUP
 from kubectl_bluetooth.problem import OK, UNFINISHED, Problem
-from kubectl_bluetooth.shared.objects import GROUP
 from kubectl_bluetooth.terminal import Terminal
 
 from .conftest import refused

@@ -6,7 +6,8 @@ import ssl
 
 import pytest
 import segno
-from kubectl_bluetooth import logins, problem
+from kubectl_bluetooth import problem
+from kubectl_bluetooth.commands import logins
 
 from .conftest import RecordedKubectl, refused
 

@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 from kubectl_bluetooth import problem
-from kubectl_bluetooth.kubectl import Event, KubectlError, Object
-from kubectl_bluetooth.pair.command import Options, pair
-from kubectl_bluetooth.pair.dialog import Dialog
-from kubectl_bluetooth.pair.view import PairingView
-from kubectl_bluetooth.shared.objects import Request, SeenDevice
+from kubectl_bluetooth.cluster.kubectl import Event, KubectlError, Object
+from kubectl_bluetooth.commands.pair.command import Options, pair
+from kubectl_bluetooth.commands.pair.dialog import Dialog
+from kubectl_bluetooth.commands.pair.view import PairingView
+from kubectl_bluetooth.model.objects import Request, SeenDevice
 from kubectl_bluetooth.terminal import Terminal
 from rich.console import Console
 

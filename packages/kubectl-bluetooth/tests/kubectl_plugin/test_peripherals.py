@@ -10,12 +10,14 @@ from typing import Any
 import pytest
 import yaml
 from kubectl_bluetooth import __main__, problem
-from kubectl_bluetooth.devices.claim_command import claim, print_claim, to_text
-from kubectl_bluetooth.devices.listing import list_peripherals, watch_peripherals
-from kubectl_bluetooth.devices.lookup import find
-from kubectl_bluetooth.devices.unpair import unpair
-from kubectl_bluetooth.kubectl import Event, KubectlError, Object
-from kubectl_bluetooth.shared.objects import Peripheral
+from kubectl_bluetooth.cluster.claim_output import to_text
+from kubectl_bluetooth.cluster.kubectl import Event, KubectlError, Object
+from kubectl_bluetooth.cluster.lookup import find
+from kubectl_bluetooth.commands.claim.device import print_claim
+from kubectl_bluetooth.commands.listing import list_peripherals, watch_peripherals
+from kubectl_bluetooth.commands.unpair.command import unpair
+from kubectl_bluetooth.model.claims.single_claim import claim
+from kubectl_bluetooth.model.objects import Peripheral
 from kubectl_bluetooth.terminal import Terminal
 
 from .conftest import RecordedKubectl, objects, refused

@@ -1,9 +1,9 @@
 """When `use` lets the players change, and what it says about that."""
 
 import pytest
-from kubectl_bluetooth.shared.diagnosis.selection import FIXED_ORDER_ANNOTATION, Selection
-from kubectl_bluetooth.workloads import player_order
-from kubectl_bluetooth.workloads.template import Requirements, knows_order_switched_on, template
+from kubectl_bluetooth.commands.use import player_order
+from kubectl_bluetooth.model.claims.selection import FIXED_ORDER_ANNOTATION, Selection
+from kubectl_bluetooth.model.claims.template import Requirements, knows_order_switched_on, template
 
 from .test_diagnosis import GAME, PAD, TV, cluster_with
 

@@ -1,12 +1,12 @@
 """What `use` and doctor do about a privileged container, and about SDL's variable in it."""
 
 import pytest
-from kubectl_bluetooth.shared.diagnosis import privilege
-from kubectl_bluetooth.shared.diagnosis.cluster import devices_of
-from kubectl_bluetooth.shared.diagnosis.privilege import ADDED, HIDAPI, HIDAPI_OFF
-from kubectl_bluetooth.shared.diagnosis.programs import Program
-from kubectl_bluetooth.workloads import hidapi_variable
-from kubectl_bluetooth.workloads.template import Requirements, template
+from kubectl_bluetooth.commands.use import hidapi_variable
+from kubectl_bluetooth.model.claims.template import Requirements, template
+from kubectl_bluetooth.model.cluster import devices_of
+from kubectl_bluetooth.model.diagnosis import privilege
+from kubectl_bluetooth.model.diagnosis.privilege import ADDED, HIDAPI, HIDAPI_OFF
+from kubectl_bluetooth.model.programs import Program
 
 from .conftest import RecordedKubectl, refused
 from .test_diagnosis import GAME, PAD, TV, UDEV, cluster_with, workload_with

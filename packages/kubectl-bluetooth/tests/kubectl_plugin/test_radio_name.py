@@ -1,10 +1,10 @@
 """`pair` renames the radio for a Switch controller only if the user agrees."""
 
 import pytest
-from kubectl_bluetooth.pair import radio_name
-from kubectl_bluetooth.pair.command import Options, pair
-from kubectl_bluetooth.shared.nintendo import proposed_name
-from kubectl_bluetooth.shared.objects import Adapter
+from kubectl_bluetooth.commands.pair import radio_name
+from kubectl_bluetooth.commands.pair.command import Options, pair
+from kubectl_bluetooth.model.nintendo import proposed_name
+from kubectl_bluetooth.model.objects import Adapter
 
 from .conftest import refused
 from .test_pair import PAD, RADIO, REQUESTS, kubectl

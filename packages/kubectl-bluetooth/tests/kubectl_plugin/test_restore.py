@@ -4,12 +4,13 @@ import base64
 import json
 
 import pytest
-from kubectl_bluetooth.keys import backup, backup_files, stored
-from kubectl_bluetooth.keys.backup import contents
-from kubectl_bluetooth.keys.key_comparison import has_same_key
-from kubectl_bluetooth.keys.restore_plan import Restore, Step
-from kubectl_bluetooth.keys.stored import BLOCKED, Objects
-from kubectl_bluetooth.keys.stored import FIRST_PAIRED as FIRST
+from kubectl_bluetooth.cluster import stored_keys
+from kubectl_bluetooth.cluster.stored_keys import BLOCKED, Objects
+from kubectl_bluetooth.cluster.stored_keys import FIRST_PAIRED as FIRST
+from kubectl_bluetooth.commands.keys import backup, backup_files
+from kubectl_bluetooth.commands.keys.backup import contents
+from kubectl_bluetooth.commands.keys.key_comparison import has_same_key
+from kubectl_bluetooth.commands.keys.restore_plan import Restore, Step
 from kubectl_bluetooth.problem import Problem
 
 RADIO, PAD, KEY = "04-4a-69-66-92-27", "a0-ab-51-33-b7-12", "[LinkKey]\nKey=11\n"
@@ -67,8 +68,8 @@ def adapter(name, node="desk", reason="Powered"):
 
 
 def plan_for_the_key_of_another_radio(adapters, replaced=()):
-    saved = secret(labels={stored.RADIO: OLD_RADIO})
-    present = secret(info="[LinkKey]\nKey=22\n", labels={stored.RADIO: RADIO})
+    saved = secret(labels={stored_keys.RADIO: OLD_RADIO})
+    present = secret(info="[LinkKey]\nKey=22\n", labels={stored_keys.RADIO: RADIO})
     return Restore(objects(saved), objects(present, *adapters), replaced=replaced).plan()
 
 
@@ -150,6 +151,10 @@ def test_a_backup_records_the_time_of_the_first_pairing(status, recorded, expect
     name = "a0-ab-51-33-b7-12"
     metadata = {"name": name, "creationTimestamp": "2020"}
     peripheral = {"apiVersion": "v1", "kind": "Peripheral", "metadata": metadata, "status": status}
-    secret = stored.annotated(stored.new_secret(f"bluetooth-bond-{name}", {}, {}), recorded)
-    *_, saved = contents(stored.Objects({}, {name: peripheral}, {f"bluetooth-bond-{name}": secret}))
+    secret = stored_keys.annotated(
+        stored_keys.new_secret(f"bluetooth-bond-{name}", {}, {}), recorded
+    )
+    *_, saved = contents(
+        stored_keys.Objects({}, {name: peripheral}, {f"bluetooth-bond-{name}": secret})
+    )
     assert saved["metadata"]["annotations"].get(FIRST) == expected

@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 from kubectl_bluetooth import problem
-from kubectl_bluetooth.kubectl import Object
+from kubectl_bluetooth.cluster.kubectl import Object
 
 from harness.tiers import first_is_quick
 

@@ -3,12 +3,13 @@
 import re
 
 import pytest
-from kubectl_bluetooth import read_cluster, rollout, turns
-from kubectl_bluetooth.devices import unpair
-from kubectl_bluetooth.pair.next_step import suggest_next_step
+from kubectl_bluetooth.cluster import read_cluster, rollout, turns
+from kubectl_bluetooth.commands import switch
+from kubectl_bluetooth.commands.pair.next_step import suggest_next_step
+from kubectl_bluetooth.commands.unpair import command
+from kubectl_bluetooth.commands.use import node_choice, preflight
+from kubectl_bluetooth.model.programs import REPLICAS, program_of
 from kubectl_bluetooth.problem import Problem
-from kubectl_bluetooth.shared.diagnosis.programs import REPLICAS, program_of
-from kubectl_bluetooth.workloads import node_choice, preflight, switch
 
 from .household import GAME, NAMES, App, Home, Person, forecast_of, household, stopped
 
@@ -256,7 +257,7 @@ def test_unpair(run, case, monkeypatch):
         kubectl.changes.append("unpair")
         restarts.begin()
 
-    monkeypatch.setattr(unpair, "find", lambda kubectl, _: kubectl.look().paired(NAMES["blue"]))
-    monkeypatch.setattr(unpair, "read_if_used", lambda kubectl: kubectl.look())
-    monkeypatch.setattr(unpair, "_delete", delete)
-    check(run(make, answers, lambda *both: unpair.unpair(*both, "blue", force)), *expected)
+    monkeypatch.setattr(command, "find", lambda kubectl, _: kubectl.look().paired(NAMES["blue"]))
+    monkeypatch.setattr(command, "read_if_used", lambda kubectl: kubectl.look())
+    monkeypatch.setattr(command, "_delete", delete)
+    check(run(make, answers, lambda *both: command.unpair(*both, "blue", force)), *expected)

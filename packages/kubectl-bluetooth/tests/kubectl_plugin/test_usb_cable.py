@@ -1,15 +1,15 @@
 """What the commands say about a gamepad on a USB cable of its node."""
 
 import pytest
-from kubectl_bluetooth.devices.disconnect import disconnect
-from kubectl_bluetooth.devices.listing import list_peripherals, rows
-from kubectl_bluetooth.devices.unpair import steps
-from kubectl_bluetooth.doctor import devices
-from kubectl_bluetooth.doctor.cluster import _conditions
-from kubectl_bluetooth.kubectl import Event
+from kubectl_bluetooth.cluster.kubectl import Event
+from kubectl_bluetooth.commands.disconnect import disconnect
+from kubectl_bluetooth.commands.doctor import devices
+from kubectl_bluetooth.commands.doctor.cluster import _conditions
+from kubectl_bluetooth.commands.listing import list_peripherals, rows
+from kubectl_bluetooth.commands.test.device_test import DeviceTest
+from kubectl_bluetooth.commands.unpair.command import steps
+from kubectl_bluetooth.model.objects import Peripheral
 from kubectl_bluetooth.problem import UNFINISHED, Problem
-from kubectl_bluetooth.shared.objects import Peripheral
-from kubectl_bluetooth.test_command.device_test import DeviceTest
 
 from .conftest import RecordedKubectl
 from .test_device_test import PRESS

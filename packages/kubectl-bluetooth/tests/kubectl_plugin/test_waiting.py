@@ -4,18 +4,18 @@ import json
 from dataclasses import replace
 
 import pytest
-from kubectl_bluetooth.devices import listing
-from kubectl_bluetooth.doctor.devices import without_claim
-from kubectl_bluetooth.kubectl import Event
+from kubectl_bluetooth.cluster.kubectl import Event
+from kubectl_bluetooth.commands import listing
+from kubectl_bluetooth.commands.doctor.devices import without_claim
+from kubectl_bluetooth.commands.use import mount_removal, preflight
+from kubectl_bluetooth.model.claims.selection import Selection
+from kubectl_bluetooth.model.claims.selection_change import comparison
+from kubectl_bluetooth.model.claims.template import Requirements, template
+from kubectl_bluetooth.model.cluster import Cluster, devices_of
+from kubectl_bluetooth.model.diagnosis import waiting
+from kubectl_bluetooth.model.forecast.shortage import find_unmatched_request
+from kubectl_bluetooth.model.programs import PodClaim, Program
 from kubectl_bluetooth.problem import Problem
-from kubectl_bluetooth.shared.diagnosis import waiting
-from kubectl_bluetooth.shared.diagnosis.cluster import Cluster, devices_of
-from kubectl_bluetooth.shared.diagnosis.programs import PodClaim, Program
-from kubectl_bluetooth.shared.diagnosis.selection import Selection
-from kubectl_bluetooth.shared.diagnosis.shortage import find_unmatched_request
-from kubectl_bluetooth.workloads import mount_removal, preflight
-from kubectl_bluetooth.workloads.selection_change import comparison
-from kubectl_bluetooth.workloads.template import Requirements, template
 
 from .conftest import RecordedKubectl, refused
 from .test_diagnosis import (

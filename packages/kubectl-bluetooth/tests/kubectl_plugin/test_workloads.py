@@ -3,15 +3,15 @@
 from dataclasses import replace
 
 import pytest
+from kubectl_bluetooth.commands.use import workload_patch
+from kubectl_bluetooth.model.claims.template import Requirements, template
+from kubectl_bluetooth.model.cluster import Cluster, Workload
+from kubectl_bluetooth.model.diagnosis.annotation_mistakes import mistakes
+from kubectl_bluetooth.model.forecast.shortage import shortage
+from kubectl_bluetooth.model.objects import Condition, Peripheral
+from kubectl_bluetooth.model.selectors import may_match
+from kubectl_bluetooth.model.workloads import workload_of
 from kubectl_bluetooth.problem import Problem
-from kubectl_bluetooth.shared.diagnosis.annotation_mistakes import mistakes
-from kubectl_bluetooth.shared.diagnosis.cluster import Cluster, Workload
-from kubectl_bluetooth.shared.diagnosis.shortage import shortage
-from kubectl_bluetooth.shared.objects import Condition, Peripheral
-from kubectl_bluetooth.shared.selectors import may_match
-from kubectl_bluetooth.shared.workloads import workload_of
-from kubectl_bluetooth.workloads import workload_patch
-from kubectl_bluetooth.workloads.template import Requirements, template
 
 HAS, GAME = 'device.attributes["bluetooth.liken.sh"]', Workload("games", "deployment", "game")
 PAD = Peripheral("a0-ab-51-33-b7-12", "A0:AB:51:33:B7:12", "Pad 1", Condition(), Condition())

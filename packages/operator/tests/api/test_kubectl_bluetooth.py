@@ -14,8 +14,8 @@ import pytest
 from bluetooth_operator.config import Config
 from bluetooth_operator.doctor import facts
 from bluetooth_operator.kinds.resources import PERIPHERALS
-from kubectl_bluetooth.kubectl import Kubectl as PluginKubectl
-from kubectl_bluetooth.pair import radio_name
+from kubectl_bluetooth.cluster.kubectl import Kubectl as PluginKubectl
+from kubectl_bluetooth.commands.pair import radio_name
 
 from harness.cluster.kubectl import Kubectl
 

@@ -14,7 +14,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from kubectl_bluetooth.test_command.probe import is_measured
+from kubectl_bluetooth.commands.test.probe import is_measured
 from uinputrelay import Client, DesiredNode, DesiredPeripheral, DesiredState, ReservedNumber
 from uinputrelay._hidraw import _device, _kernellog, _mirror
 from uinputrelay.inputs._ownership import select_by_address

@@ -10,8 +10,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from kubectl_bluetooth.shared.diagnosis.forecast import forecast
-from kubectl_bluetooth.shared.diagnosis.turn import Restart, Turn, to_play, to_restart
+from kubectl_bluetooth.model.forecast.forecast import forecast
+from kubectl_bluetooth.model.forecast.turn import Restart, Turn, to_play, to_restart
 
 from .programs import Program, key_of
 from .views import Controller

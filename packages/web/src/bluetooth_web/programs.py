@@ -24,15 +24,15 @@ from draplugin.kube import (
     Object,
     Resource,
 )
-from kubectl_bluetooth.shared.diagnosis import programs as shared
-from kubectl_bluetooth.shared.diagnosis.checks import Diagnosis, Step, diagnose
-from kubectl_bluetooth.shared.diagnosis.cluster import Cluster as Objects
-from kubectl_bluetooth.shared.diagnosis.cluster import Workload, annotations_of
-from kubectl_bluetooth.shared.diagnosis.managers import owner_of
-from kubectl_bluetooth.shared.diagnosis.rename_warning import broken_by_rename
-from kubectl_bluetooth.shared.diagnosis.selection import Selection
-from kubectl_bluetooth.shared.diagnosis.shortage import wants
-from kubectl_bluetooth.shared.workloads import LABEL, RESTARTER
+from kubectl_bluetooth.model import programs as shared
+from kubectl_bluetooth.model.claims.selection import Selection
+from kubectl_bluetooth.model.cluster import Cluster as Objects
+from kubectl_bluetooth.model.cluster import Workload, annotations_of
+from kubectl_bluetooth.model.diagnosis.checks import Diagnosis, Step, diagnose
+from kubectl_bluetooth.model.diagnosis.rename_warning import broken_by_rename
+from kubectl_bluetooth.model.forecast.shortage import wants
+from kubectl_bluetooth.model.managers import owner_of
+from kubectl_bluetooth.model.workloads import LABEL, RESTARTER
 
 from .cluster import Cluster
 from .service_account_check import is_allowed

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from draplugin.kube import SECRETS, Api, ApiError, Object, Resource
-from kubectl_bluetooth.shared import authorization
-from kubectl_bluetooth.shared.objects import GROUP
+from kubectl_bluetooth.model import authorization
+from kubectl_bluetooth.model.objects import GROUP
 
 _SELF_REVIEW = Resource(
     "authentication.k8s.io", "v1", "selfsubjectreviews", "SelfSubjectReview", namespaced=False

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 from aiohttp import web
 from draplugin.kube import ApiError
-from kubectl_bluetooth.shared.diagnosis.turn import (
+from kubectl_bluetooth.model.forecast.turn import (
     Move,
     Restart,
     Start,

@@ -12,11 +12,11 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 
 from draplugin.kube import Object
-from kubectl_bluetooth.shared import nintendo
-from kubectl_bluetooth.shared.battery import ago
-from kubectl_bluetooth.shared.objects import Adapter, Peripheral, Request, SeenDevice, name_of
-from kubectl_bluetooth.shared.reasons import CONNECTED_BY_CABLE, ON_USB_CABLE
-from kubectl_bluetooth.shared.text import folded
+from kubectl_bluetooth.model import nintendo
+from kubectl_bluetooth.model.battery import ago
+from kubectl_bluetooth.model.objects import Adapter, Peripheral, Request, SeenDevice, name_of
+from kubectl_bluetooth.model.reasons import CONNECTED_BY_CABLE, ON_USB_CABLE
+from kubectl_bluetooth.model.text import folded
 
 from .words import problem_of_controller, problem_of_radio, problem_on_cable, state_of_pairing
 

@@ -12,7 +12,7 @@ from bluetooth_web.cluster import ADAPTERS, OWN, PERIPHERALS, REQUESTS
 from bluetooth_web.server import serve
 from bluetooth_web.settings import ACTIONS, Settings
 from draplugin.kube import SECRETS
-from kubectl_bluetooth.shared.login_secret import TYPE as LOGIN
+from kubectl_bluetooth.model.login_secret import TYPE as LOGIN
 
 from .memory_api import CREATED, MemoryApi
 

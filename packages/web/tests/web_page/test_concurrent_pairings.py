@@ -6,7 +6,7 @@ import pytest
 from bluetooth_web.cluster import PERIPHERALS, REQUESTS
 from bluetooth_web.views import DiscoveredDevice
 from draplugin.kube import SECRETS
-from kubectl_bluetooth.shared.objects import SeenDevice
+from kubectl_bluetooth.model.objects import SeenDevice
 
 from .conftest import DEN, HEARD, OTHER_PAD, PAD, SESSION, login, request
 from .memory_api import CREATED

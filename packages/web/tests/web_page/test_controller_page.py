@@ -3,7 +3,7 @@
 import pytest
 from bluetooth_web.cluster import PERIPHERALS
 from bluetooth_web.views import Controller
-from kubectl_bluetooth.shared.objects import DISCONNECT
+from kubectl_bluetooth.model.objects import DISCONNECT
 
 from .conftest import DEN, PAD
 from .memory_api import CREATED

@@ -12,8 +12,8 @@ from bluetooth_web import turns
 from bluetooth_web.cluster import PERIPHERALS, REQUESTS
 from bluetooth_web.programs import _KINDS
 from draplugin.kube import RESOURCECLAIMS, RESOURCECLAIMTEMPLATES
-from kubectl_bluetooth.shared.diagnosis.cluster import Workload
-from kubectl_bluetooth.workloads.template import Requirements, template
+from kubectl_bluetooth.model.claims.template import Requirements, template
+from kubectl_bluetooth.model.cluster import Workload
 
 from .conftest import ATTIC, DEN, OTHER_PAD, PAD, request
 

@@ -6,9 +6,9 @@ import pytest
 from bluetooth_web.cluster import PERIPHERALS
 from bluetooth_web.programs import _KINDS
 from draplugin.kube import RESOURCECLAIMTEMPLATES
-from kubectl_bluetooth.shared.diagnosis.cluster import Workload
-from kubectl_bluetooth.shared.objects import Peripheral
-from kubectl_bluetooth.workloads.template import Requirements, template
+from kubectl_bluetooth.model.claims.template import Requirements, template
+from kubectl_bluetooth.model.cluster import Workload
+from kubectl_bluetooth.model.objects import Peripheral
 
 from .conftest import DEN, OTHER_PAD, PAD
 

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from rich.console import Console, RenderableType
     from rich.live import Live
 
-    from ..shared.finding import Finding
+    from ..model.finding import Finding
 
 WAITING = "Asking the cluster ..."
 # A terminal with fewer columns than this gets a narrow layout.

@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from ..kubectl import Object
+from ..model.objects import Object
 
 # Strings that mean the same with and without quotes in every version of YAML, unless they are among
 # the reserved words below.

@@ -6,7 +6,7 @@ import re
 from typing import Any
 
 from aiohttp import web
-from kubectl_bluetooth.shared.objects import DISCONNECT, Peripheral
+from kubectl_bluetooth.model.objects import DISCONNECT, Peripheral
 
 from ..cluster import PERIPHERALS
 from ..pages import CLUSTER, Refusal, page

@@ -9,7 +9,7 @@ import re
 import secrets
 
 from aiohttp import web
-from kubectl_bluetooth.shared.objects import GROUP
+from kubectl_bluetooth.model.objects import GROUP
 
 from ..cluster import OWN, REQUESTS
 from ..invitation_exchange import label_of

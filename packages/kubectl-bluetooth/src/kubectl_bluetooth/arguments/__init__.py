@@ -1,0 +1,1 @@
+"""The parsers of the command line. They import no command, so that the plugin starts fast."""

@@ -1,0 +1,37 @@
+"""Parses the durations and addresses in command line options, alike for all commands."""
+
+from __future__ import annotations
+
+import argparse
+import math
+import re
+
+from ..model.objects import parse_address
+
+_UNITS = {"h": 3600, "m": 60, "s": 1, "ms": 0.001}
+_PART = r"([0-9]{1,6}(?:\.[0-9]{1,6})?)(ms|h|m|s)"
+
+
+def duration(text: str) -> int:
+    """Parse a duration such as 90, 5m or 1m30s, and return it in whole seconds, rounded up."""
+    written = text.strip().lower().replace("min", "m").replace(" ", "")
+    if re.fullmatch("[0-9]{1,6}", written):
+        return int(written)
+    if not re.fullmatch(f"({_PART})+", written):
+        raise argparse.ArgumentTypeError(
+            f'"{text}" is not a valid duration. Use seconds or a unit, such as 90, 5m or 1m30s.'
+        )
+    parts = re.findall(_PART, written)
+    return math.ceil(round(sum(float(number) * _UNITS[unit] for number, unit in parts), 6))
+
+
+def address(text: str) -> str:
+    """Parse a typed Bluetooth address, and return it in upper case with colons.
+
+    An empty string stays empty. Raises ArgumentTypeError for any other text that is not an address.
+    """
+    if text and not parse_address(text):
+        raise argparse.ArgumentTypeError(
+            f'"{text}" is not a Bluetooth address such as A0:AB:51:33:B7:12.'
+        )
+    return parse_address(text)

@@ -1,0 +1,1 @@
+"""Reads and changes the cluster through kubectl, for several commands."""

@@ -1,0 +1,1 @@
+"""`kubectl bluetooth claim`, which prints a ResourceClaim or its template."""

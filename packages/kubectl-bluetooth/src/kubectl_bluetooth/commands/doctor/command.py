@@ -1,0 +1,97 @@
+"""`kubectl bluetooth doctor`: finds out from outside the cluster why something does not work.
+
+Most checks read objects from the API server. What cannot be read is reported as "not visible here",
+and never as correct. The checks of each node run on that node, as `bluetooth-operator doctor` in
+the operator's pod.
+"""
+
+from __future__ import annotations
+
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import asdict, replace
+
+from ...cluster import read_cluster
+from ...cluster.kubectl import Kubectl, KubectlError, Object
+from ...model.finding import Finding, Unchecked
+from ...model.objects import PERIPHERALS, Peripheral
+from ...problem import OK, UNFINISHED
+from ...terminal import Terminal
+from ...terminal.output import write
+from . import devices, host_bus, leftover_device_files
+from .cluster import checks, kubernetes, run_check, who_may_read_keys
+from .keys_in_other_namespaces import find_keys_elsewhere
+from .nodes import on_node, running_operators
+from .page import findings as of_the_page
+from .summary import summary
+from .workloads import findings as of_workloads
+
+_STYLES = {"ok": "green", "problem": "bold red", "warning": "yellow", "not visible here": "dim"}
+
+
+def doctor(kubectl: Kubectl, terminal: Terminal, output: str, *, shows_all: bool = False) -> int:
+    """Run all checks of `kubectl bluetooth doctor`, and print the findings.
+
+    `output` is "json", "yaml", or empty for text. A terminal gets only a summary, unless
+    `shows_all` is set. Returns the exit status, which is `UNFINISHED` if any finding is a problem.
+    """
+    terminal.wait()
+    # This check runs first and lets a KubectlError end the command. Without a connection, all other
+    # checks would report the same error.
+    findings = list(kubernetes(kubectl.run("version", "--output=json")))
+    pods = running_operators(kubectl)
+    served = None if pods is None else {pod["spec"]["nodeName"] for pod in pods}
+    left, about_keys = find_keys_elsewhere(kubectl.without_namespace())
+    about_rights = who_may_read_keys(kubectl)
+    findings.append(about_rights)
+    to_run = checks(served, left, lacks_rbac=about_rights.status == "problem")
+    with ThreadPoolExecutor() as pool:
+        for found in pool.map(lambda check: run_check(kubectl, check), to_run):
+            findings += found
+        findings += about_keys
+        peripherals = _peripherals(kubectl)
+        of_household = [*devices.findings(peripherals, served), *_workloads(kubectl, pods or [])]
+        findings += of_household
+        findings += leftover_device_files.findings(kubectl.without_namespace())
+        findings += of_the_page(kubectl.without_namespace())
+        for found in pool.map(lambda pod: on_node(kubectl, pod), pods or ()):
+            findings += found
+    if pods is None:
+        cause = "The pods of the operator cannot be listed."
+        findings.append(Unchecked.of("The nodes", cause))
+    if output:
+        terminal.ready()
+        findings = [
+            replace(finding, command=terminal.runnable(finding.command)) for finding in findings
+        ]
+        write({"findings": [asdict(finding) for finding in findings]}, output)
+    elif shows_all or terminal.is_piped:
+        _print(terminal, findings)
+    else:
+        shown, others = summary(findings, of_household, peripherals)
+        _print(terminal, shown)
+        terminal.result(others, _STYLES["not visible here"])
+    return UNFINISHED if any(finding.status == "problem" for finding in findings) else OK
+
+
+def _peripherals(kubectl: Kubectl) -> list[Peripheral]:
+    """Read the paired devices. If that fails, the check of their conditions reports the error."""
+    try:
+        return [Peripheral.parse(item) for item in kubectl.items(PERIPHERALS)]
+    except KubectlError:
+        return []
+
+
+def _workloads(kubectl: Kubectl, operators: list[Object]) -> list[Finding]:
+    """Read the cluster, and return the findings about the workloads that use controllers."""
+    try:
+        cluster = read_cluster.read(kubectl, kubectl.namespace)
+    except KubectlError as error:
+        return [Unchecked.of("Pods and their claims", error)]
+    return [*of_workloads(cluster), *host_bus.findings(cluster, operators)]
+
+
+def _print(terminal: Terminal, findings: list[Finding]) -> None:
+    for finding in findings:
+        terminal.result(f"{finding.status}: {finding.text}", _STYLES[finding.status])
+        if finding.command:
+            terminal.result(f"    {finding.command}")

@@ -1,0 +1,81 @@
+"""The checks of `doctor` that start from the paired devices: who has each, and who lacks it."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+
+from ...model.cluster import Cluster, Workload
+from ...model.diagnosis.checks import about
+from ...model.diagnosis.mount_collisions import reads_input_of_node
+from ...model.finding import Finding
+from ...model.objects import Peripheral
+from ...model.programs import our_claims, programs
+from ...model.verdict import verdict
+
+
+def findings(peripherals: Sequence[Peripheral], served: Collection[str] | None) -> list[Finding]:
+    """Return a finding for each ready device that says whether it is usable, and who has it.
+
+    Another check reports the devices that are not ready, and those on a node that is missing from
+    `served`, the nodes with a running operator.
+    """
+    return [
+        verdict(known) or Finding("ok", _description(known), _command(known))
+        for known in peripherals
+        if known.ready.status == "True" and (served is None or known.node in served)
+    ]
+
+
+def _description(known: Peripheral) -> str:
+    if not known.has_input:
+        return f"{known} is paired. It is not an input device."
+    if known.users:
+        player = f" as player {known.player}" if known.player else ""
+        return f"{known} is {known.state}, and {', '.join(known.users)} has it{player}."
+    owner = "only the node has it" if known.is_shared else "no program has it"
+    return f"{known} is {known.state}, and {owner}."
+
+
+def _command(known: Peripheral) -> str:
+    """Return the command that gives a device to a program, if it is on and nothing has it."""
+    if known.connected.status != "True" or not known.inputs or known.users or known.is_shared:
+        return ""
+    selection = "--players 4" if known.is_gamepad else known.address
+    return f"kubectl bluetooth use deployment/NAME {selection}"
+
+
+def without_claim(cluster: Cluster) -> Iterator[Finding]:
+    """Yield a warning for each workload that waits in vain for a controller in /dev/input.
+
+    The relay takes the input of every paired controller that is not shared with the node. So a
+    program that worked before the installation gets nothing until it has a claim.
+    """
+    unused = [
+        known
+        for known in map(cluster.paired, cluster.peripherals)
+        if known.inputs and not (known.claims or known.is_shared)
+        if not (known.is_blocked or known.is_deleted)
+    ]
+    for program in programs(cluster):
+        if program.templates or any(any(our_claims(cluster, pod)) for pod in program.all_pods):
+            continue
+        nodes = {
+            pod["spec"].get("nodeName") for pod in program.pods if reads_input_of_node(pod["spec"])
+        }
+        if missed := [known for known in unused if known.node in nodes]:
+            text = (
+                f"It mounts the node's /dev/input, but gets no input from"
+                f" {' or '.join(known.label for known in missed)} there. Only a pod with a claim"
+                " gets a paired controller."
+            )
+            yield about(program.workload, _with_remedy(program.workload, text, missed))
+
+
+def _with_remedy(workload: Workload, text: str, missed: Sequence[Peripheral]) -> Finding:
+    """Return a warning with the command that gives a workload the controllers that it misses."""
+    has_gamepad = any(known.is_gamepad for known in missed)
+    selection = "--players 4" if has_gamepad else "--preset kiosk"
+    if workload.use:
+        return Finding("warning", f"{text} This adds one:", f"{workload.use} {selection}")
+    command = f"kubectl bluetooth claim {selection} --template -n {workload.namespace}"
+    return Finding("warning", f"{text} Replace the mount with the claim that this prints:", command)

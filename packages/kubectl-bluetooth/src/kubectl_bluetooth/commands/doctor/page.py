@@ -1,0 +1,144 @@
+"""The checks of `doctor` for the web page. They report nothing if the page is not installed."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from ...cluster import page_rights
+from ...cluster.kubectl import Kubectl, KubectlError, Object
+from ...cluster.page_address import address, found
+from ...model.cluster import Workload
+from ...model.finding import Finding, Unchecked
+from ...model.login_secret import NAMESPACE
+from ...model.objects import ADAPTERS, GROUP
+from ...model.workloads import BEFORE
+
+_IN = f"--namespace={NAMESPACE}"
+_SET = "Set it with Helm, or with:"
+_POLICIES = tuple(f"{name}.{GROUP}" for name in ("web", "web-fields", "logins"))
+
+
+def findings(kubectl: Kubectl) -> list[Finding]:
+    """Check the web page's pod, radios, address, admission policies and rights over workloads.
+
+    The result is empty if the page is not installed. `kubectl` must not carry a namespace option.
+    """
+    own = kubectl.with_namespace(NAMESPACE)
+    try:
+        pages = own.items("deployments", f"--field-selector=metadata.name={NAMESPACE}")
+        if not pages:
+            return []
+        settings = found(own, "configmap", NAMESPACE).get("data", {})
+        radios = {adapter["metadata"]["name"] for adapter in kubectl.items(ADAPTERS)}
+        url = address(own, settings)
+        result = [
+            *_pod(pages[0]),
+            *_radios(settings, radios),
+            *_reach(own, url),
+            *_guards(kubectl, settings),
+            *_grants(kubectl, settings),
+        ]
+    except KubectlError as error:
+        return [Unchecked.of("The web page", error)]
+    return result or [Finding("ok", f"The web page is ready at {url}.")]
+
+
+def _words(text: str) -> set[str]:
+    """Split a setting into its words, which are separated by commas or spaces."""
+    return set(text.replace(",", " ").split())
+
+
+def _pod(deployment: Object) -> Iterator[Finding]:
+    """Yield a problem if the web page's Deployment has no available pod."""
+    if not deployment["status"].get("availableReplicas"):
+        text = "The web page is not ready. Its log or the events of its pod say why:"
+        yield Finding("problem", text, f"kubectl logs deployment/{NAMESPACE} {_IN}")
+
+
+def _radios(settings: Object, known: set[str]) -> Iterator[Finding]:
+    """Yield a problem if the web page's setting RADIOS lets it use none of the cluster's radios.
+
+    `known` contains the names of the Adapters. The values "all" and "*" always pass.
+    """
+    listed = _words(settings.get("RADIOS", ""))
+    if not listed & {"*", "all", *known}:
+        text = f"The web page has no radio, because web.radios names none that exists. {_SET}"
+        yield Finding("problem", text, "sudo ./install --set web.radios=all")
+
+
+def _reach(kubectl: Kubectl, url: str) -> Iterator[Finding]:
+    """Yield findings if the web page lacks an address, TLS, or the TLS Secret of its Ingress."""
+    if not url:
+        text = f"The web page has no address for a phone. web.expose gives it one. {_SET}"
+        yield Finding("warning", text, "sudo ./install --set web.expose=https")
+    elif url.startswith("http://"):
+        text = f"The web page at {url} has no TLS, so others in the network can take a login over."
+        yield Finding("warning", text)
+    for tls in found(kubectl, "ingress", NAMESPACE).get("spec", {}).get("tls", ()):
+        name = tls.get("secretName")
+        if name and not kubectl.run("get", "secret", name, "--ignore-not-found", "--output=name"):
+            text = f"The Ingress of the web page lacks its Secret {name}."
+            yield Finding(
+                "problem", text, f"kubectl create secret tls {name} --cert=FILE --key=FILE {_IN}"
+            )
+
+
+def _guards(kubectl: Kubectl, settings: Object) -> Iterator[Finding]:
+    """Yield problems if the page's admission policies are missing or differ from its settings."""
+    bindings = (binding["spec"] for binding in kubectl.items("validatingadmissionpolicybindings"))
+    bound = {spec["policyName"] for spec in bindings if "Deny" in spec["validationActions"]}
+    policies = {
+        policy["metadata"]["name"]: policy
+        for policy in kubectl.items("validatingadmissionpolicies")
+    }
+    if missing := ", ".join(name for name in _POLICIES if name not in bound & policies.keys()):
+        text = f"The web page has no effective admission policy {missing}. Install it again."
+        yield Finding("problem", text)
+        return
+    variables = {
+        variable["name"]: variable["expression"]
+        for variable in policies[_POLICIES[0]]["spec"]["variables"]
+    }
+    for name, key in (("radios", "RADIOS"), ("allowed", "ALLOW"), ("household", "HOUSEHOLD")):
+        value = re.match("'(.*?)'", variables.get(name, ""))  # the policy of 0.2.0 lacks them
+        if value and _words(value[1]) != _words(settings.get(key, "")):
+            text = (
+                f"{key} of the ConfigMap {NAMESPACE} differs from the admission policy, which has"
+                f" {value[0]}. Install the page again with the value that you want."
+            )
+            yield Finding("problem", text)
+
+
+def _grants(kubectl: Kubectl, settings: Object) -> Iterator[Finding]:
+    """Yield findings about the RoleBindings that let the web page restart, stop or start workloads.
+
+    It is a problem if they exist without the admission policy that limits them. For each right that
+    is allowed, each workload that `use` has changed and that lacks a RoleBinding gets a warning.
+    """
+    bindings = [item["metadata"] for item in kubectl.items("rolebindings", "--all-namespaces")]
+    granted = {(metadata["namespace"], metadata["name"]) for metadata in bindings}
+    for right in page_rights.RIGHTS:
+        places = sorted({place for place, name in granted if name.startswith(right.prefix)})
+        if places and not page_rights.guards(kubectl, right):
+            text = (
+                f"Without the policy {right.policy}, the web page can {right.danger} in"
+                f" {', '.join(places)}."
+            )
+            command = f"kubectl describe validatingadmissionpolicybinding {right.policy}"
+            yield Finding("problem", text, command)
+    allowed = [
+        right for right in page_rights.RIGHTS if right.word in _words(settings.get("ALLOW", ""))
+    ]
+    if not allowed:
+        return
+    for item in kubectl.items("deployments.apps,statefulsets.apps", "--all-namespaces"):
+        workload = Workload.of(item)
+        missing = [
+            right.verb
+            for right in allowed
+            if (workload.namespace, right.name_for(workload)) not in granted
+        ]
+        if missing and BEFORE in item["metadata"].get("annotations", {}):
+            text = f"The web page cannot {', '.join(missing)} {workload}. This command allows it:"
+            yield Finding("warning", text, f"{workload.use} --page-only")

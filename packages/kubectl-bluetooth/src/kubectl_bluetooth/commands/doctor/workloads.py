@@ -1,0 +1,127 @@
+"""The checks of `doctor` for the workloads that use controllers, and for their DeviceClasses."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+
+from ...cluster.kubectl import Object
+from ...model.claims.selection import Selection
+from ...model.cluster import Cluster, devices_of, results
+from ...model.diagnosis import privilege
+from ...model.diagnosis.checks import about, collisions_in, diagnose, how_to_remove, use_again
+from ...model.finding import Finding
+from ...model.forecast.forecast import forecast
+from ...model.forecast.shortage import RECREATE, is_rolling
+from ...model.forecast.turn import notes_on_tools, to_stop_rivals
+from ...model.objects import GROUP
+from ...model.programs import (
+    Program,
+    allocated_to,
+    containers_with,
+    has_discovery,
+    is_for_media_bus,
+    our_claims,
+    programs,
+)
+from .devices import without_claim
+
+_EVICTED = "Such a claim has no tolerations, so its pod is deleted when the controller sleeps."
+
+
+def findings(cluster: Cluster) -> list[Finding]:
+    """Return the diagnosis of each workload that uses controllers, and warnings about risky setups.
+
+    The warnings are about workloads and DeviceClasses that work now, but can fail later or grant
+    more than is needed.
+    """
+    found = [finding for item in cluster.classes.values() for finding in _of_class(item)]
+    for program in programs(cluster):
+        if diagnosis := diagnose(cluster, program):
+            found.append(diagnosis.finding)
+        found += (about(program.workload, warning) for warning in _warnings(cluster, program))
+    return list(dict.fromkeys((*found, *without_claim(cluster))))
+
+
+def _of_class(item: Object) -> Iterator[Finding]:
+    """Yield a warning if a DeviceClass of this driver sets an extendedResourceName.
+
+    A claim that is generated for such a resource has no tolerations, so its pod is deleted when the
+    controller sleeps.
+    """
+    if "extendedResourceName" in item["spec"] and GROUP in json.dumps(item["spec"]):
+        name = item["metadata"]["name"]
+        removal = '{"spec":{"extendedResourceName":null}}'
+        text = f"DeviceClass {name} has an extendedResourceName. {_EVICTED}"
+        yield Finding("warning", text, f"kubectl patch deviceclass {name} --patch='{removal}'")
+
+
+def _warnings(cluster: Cluster, program: Program) -> Iterator[Finding]:
+    """Yield warnings about the risky settings of a workload that uses controllers.
+
+    These are a controller that is requested in `resources.limits`, a rolling update, a mount that
+    hides the claim's udev entries, a privileged container, and a gamepad without its file jsN.
+    """
+    workload = program.workload
+    next_pod = program.next_pod
+    for pod in program.pods:
+        name = pod["status"].get("extendedResourceClaimStatus", {}).get("resourceClaimName")
+        if results(cluster.claims.get(f"{workload.namespace}/{name}", {})):
+            text = (
+                f"It requests a controller in resources.limits. {_EVICTED} Remove that limit, and"
+                " run:"
+            )
+            yield Finding("warning", text, workload.use)
+    for pod in [next_pod] if next_pod else program.pods:
+        claims = list(our_claims(cluster, pod))
+        has_template = any("resourceClaimTemplateName" in claim.entry for claim in claims)
+        if has_template and workload.kind == "deployment" and _is_rolling(program):
+            text = "A rolling update starts its new pod while the old one has the controller."
+            yield Finding("warning", text, f"kubectl patch {workload.arguments} {RECREATE}")
+        for claim, found in collisions_in(cluster, pod):
+            if not any(collision.covers_device_files for collision in found):
+                advice, command = how_to_remove(program, pod, claim, found)
+                yield Finding("warning", f"{found[0]} {advice}", command)
+        for claim in (claim for claim in claims if not is_for_media_bus(cluster, claim)):
+            for container in containers_with(pod, claim.name):
+                yield from privilege.warnings(
+                    cluster, program, pod["spec"], container, claim.devices
+                )
+    yield from _without_joydev(cluster, program)
+    yield from _about_rivals(cluster, program)
+
+
+def _about_rivals(cluster: Cluster, program: Program) -> Iterator[Finding]:
+    """Yield a warning if a waiting workload would take the controllers at the next restart."""
+    if not program.replicas or not allocated_to(cluster, program):
+        return
+    if rivals := to_stop_rivals(cluster, forecast(cluster, program)).stopped_others:
+        names = " and ".join(map(str, rivals))
+        sentences = (
+            f"At its next restart, it can lose its controllers to {names}.",
+            *notes_on_tools(cluster, rivals),
+            "This stops the waiting workload:",
+        )
+        yield Finding("warning", " ".join(sentences), program.workload.switch)
+
+
+def _without_joydev(cluster: Cluster, program: Program) -> Iterator[Finding]:
+    """Yield a warning if `use` has given a workload a gamepad, but not its file /dev/input/jsN.
+
+    Release 0.4.0 did that with --preset kiosk, and `use` does it for a gamepad of an unknown kind.
+    """
+    if not program.templates or Selection.of(program.templates[0]).is_reader:
+        return
+    if has_discovery(cluster, devices_of(program.templates[0]), "joydev"):
+        return
+    for controller in allocated_to(cluster, program):
+        if controller.attributes.get("inputKind") == "gamepad":
+            text = (
+                f"Its claim does not provide /dev/input/jsN for {controller}, so Kodi and Chromium"
+                " do not find that gamepad. This adds the file:"
+            )
+            yield Finding("warning", text, use_again(program, "--preset", "kiosk"))
+
+
+def _is_rolling(program: Program) -> bool:
+    return program.item is not None and is_rolling(program.item["spec"])

@@ -1,0 +1,132 @@
+"""`kubectl bluetooth adopt`: put a held key into use, or discard it.
+
+A node can find a key that the cluster's Secrets lack, for example after the datastore was restored
+from a snapshot that is older than the pairing. If the node cannot tell whether that key is still
+valid, it saves the key in a separate Secret that is never loaded into bluetoothd. Such a held key
+waits for this command. See docs/how-it-works/keys.md.
+"""
+
+from __future__ import annotations
+
+import json
+
+from ...cluster import stored_keys
+from ...cluster.kubectl import Kubectl, Object
+from ...cluster.stored_keys import BLOCKED, HELD, IDENTITY, RADIO
+from ...model.objects import PERIPHERALS, name_of, parse_address
+from ...problem import OK, UNFINISHED, USAGE, Problem
+from ...terminal import Terminal
+from .key_comparison import has_same_key
+from .namespace import operator_namespace
+
+
+def adopt(kubectl: Kubectl, terminal: Terminal, device: str, *, discard: bool, yes: bool) -> int:
+    """Put a Bluetooth key that a node has set aside into use, or delete it if `discard` is set.
+
+    A node that cannot tell whether a key is still valid saves it in a separate Secret, which
+    bluetoothd never loads. This function copies such a held key into the ordinary Secret of its
+    device or radio. The held Secret is deleted in both cases.
+
+    `device` is the address of a device or a radio, or the name of a held Secret. Unless `yes` is
+    set, the user has to confirm before a key is discarded or replaced. A device that was blocked
+    stays blocked. Returns the exit status.
+    """
+    terminal.wait()
+    kubectl = kubectl.without_namespace().with_namespace(operator_namespace(kubectl))
+    cluster = stored_keys.read(kubectl, stored_keys.served_kinds(kubectl) & {PERIPHERALS})
+    secrets = cluster.secrets
+    held = sorted(name for name in secrets if stored_keys.role(name) == "held")
+    meant = name_of(parse_address(device) or device)
+    chosen = [name for name in held if meant in (name, stored_keys.address(name))]
+    if not chosen:
+        listed = ", ".join(sorted(set(map(stored_keys.address, held)))) or "none"
+        raise Problem(f"No key of {device} is held. Devices with a held key: {listed}.", USAGE)
+    if len(chosen) > 1 and not discard:
+        lines = (
+            f"  {name}, since {secrets[name]['metadata']['creationTimestamp']}" for name in chosen
+        )
+        raise Problem("\n".join(["Several keys are held. Give one of these:", *lines]), USAGE)
+    address = stored_keys.address(chosen[0])
+    if not discard:
+        _refuse_during_unpairing(address, cluster.peripherals.get(address))
+    bond = _as_used(secrets[chosen[0]])
+    present = secrets.get(bond["metadata"]["name"])
+    is_identity = stored_keys.role(bond["metadata"]["name"]) == "identity"
+    key = f"identity key of radio {address}" if is_identity else f"key of {address}"
+    is_replaced = present is not None and not has_same_key(bond, present)
+    question = f"Delete the held {key}?" if discard else f"Replace the {key}?"
+    if (discard or is_replaced) and not (
+        yes or terminal.confirm(question, f"{question} Add --yes.")
+    ):
+        terminal.say("Nothing was changed.")
+        return UNFINISHED
+    if discard:
+        done = "is deleted."
+    elif not is_identity and _keep_block(kubectl, bond, present, cluster.peripherals.get(address)):
+        bond = stored_keys.annotated(bond, {BLOCKED: "true"})
+        done = (
+            "is adopted, and the device stays blocked. To use it, run: kubectl bluetooth unblock"
+            f" {address}"
+        )
+    elif is_identity:
+        done = (
+            "is adopted. The operator restarts bluetoothd to use it, when no controller is in use."
+        )
+    else:
+        done = "is in use now. Press a button on the device."
+    if not discard and (present is None or is_replaced):
+        stored_keys.put(kubectl, bond, present)
+    for name in chosen:
+        kubectl.delete("secrets", name)
+    terminal.say(f"The held {key} {done}")
+    return OK
+
+
+def _refuse_during_unpairing(address: str, peripheral: Object | None) -> None:
+    """Raise Problem if the device is being unpaired, because that would delete the adopted key."""
+    if peripheral is not None and "deletionTimestamp" in peripheral["metadata"]:
+        raise Problem(
+            f"{address} is being unpaired, which would delete an adopted key too. Its key stays"
+            ' held. Adopt it when "kubectl bluetooth list" no longer shows the device.',
+            UNFINISHED,
+        )
+
+
+def _keep_block(
+    kubectl: Kubectl, bond: Object, present: Object | None, peripheral: Object | None
+) -> bool:
+    """Keep a blocked device blocked when its key is adopted, and return whether it is blocked.
+
+    `bond` is the Secret with the key that the user puts into use, and `present` is the device's
+    existing Secret. The device counts as blocked if `bond` or the cluster says so.
+
+    If only `bond` says so, the Peripheral is patched if there is one, because it overrules the
+    annotation of a Secret and a restore can have lifted its block. Otherwise `present` is annotated
+    if it stores the same key, because the caller does not rewrite that Secret.
+    """
+    was_blocked = stored_keys.is_blocked(None, bond)
+    is_blocked = stored_keys.is_blocked(peripheral, present)
+    if was_blocked and not is_blocked and peripheral is not None:
+        name = peripheral["metadata"]["name"]
+        patch = json.dumps({"spec": {"trusted": False}})
+        kubectl.run("patch", PERIPHERALS, name, "--type=merge", f"--patch={patch}")
+    elif was_blocked and not is_blocked and present is not None and has_same_key(bond, present):
+        kubectl.run(
+            "annotate", "secret", present["metadata"]["name"], f"{BLOCKED}=true", "--overwrite"
+        )
+    return was_blocked or is_blocked
+
+
+def _as_used(held: Object) -> Object:
+    """Return a copy of a held key's Secret with the name and label that make the nodes use it.
+
+    A held key is a bond or a radio's identity key that a node has set aside until a user decides on
+    it. Its data can stay as it is. Encrypted data is bound to the radio and the device, and not to
+    the name of its Secret.
+    """
+    secret = stored_keys.portable(held)
+    metadata = secret["metadata"]
+    metadata["name"] = metadata["name"].partition("-held-")[0]
+    label = IDENTITY if stored_keys.role(metadata["name"]) == "identity" else RADIO
+    metadata["labels"][label] = metadata["labels"].pop(HELD, "")
+    return secret

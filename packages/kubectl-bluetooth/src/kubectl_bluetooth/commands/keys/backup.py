@@ -1,0 +1,123 @@
+"""`kubectl bluetooth backup`: save the keys, and the settings of radios and devices, in a file."""
+
+from __future__ import annotations
+
+import json
+import os
+import tempfile
+import time
+from pathlib import Path
+
+from ...cluster import stored_keys
+from ...cluster.kubectl import Kubectl, Object
+from ...cluster.stored_keys import BLOCKED, FIRST_PAIRED, KEY, Objects
+from ...problem import OK, UNFINISHED, USAGE, Problem
+from ...terminal import Terminal
+from .namespace import operator_namespace
+
+
+def backup(kubectl: Kubectl, terminal: Terminal, file: str, force: bool) -> int:
+    """Save the cluster's keys, Adapters and Peripherals as JSON. Return the exit status.
+
+    `file` is a path, or "-" for stdout. If it is empty or a folder, the backup gets a new name with
+    the current time. An existing file is replaced only with `force`.
+    """
+    path = Path(file)
+    if path.is_dir():
+        path /= time.strftime("bluetooth-backup-%Y%m%d-%H%M%S.json")
+    if file != "-" and path.exists() and not (force and path.is_file()):
+        raise Problem(f"{path} exists. Choose another name, or replace a file with --force.", USAGE)
+    terminal.wait()
+    namespace = operator_namespace(kubectl)
+    kubectl = kubectl.without_namespace()
+    items = contents(
+        stored_keys.read(kubectl.with_namespace(namespace), stored_keys.served_kinds(kubectl))
+    )
+    secrets = [item for item in items if item["kind"] == "Secret"]
+    if not secrets:
+        message = f"The namespace {namespace} has no keys, so nothing was saved."
+        raise Problem(f"{message} If they are in another one, add --namespace.", UNFINISHED)
+    text = json.dumps({"apiVersion": "v1", "kind": "List", "items": items}, indent=1) + "\n"
+    if file == "-":
+        terminal.ready()
+        print(text, end="")
+    else:
+        _write(path, text)
+    count = sum(stored_keys.role(item["metadata"]["name"]) == "bond" for item in secrets)
+    place = "" if file == "-" else f" in {path}"
+    devices = "device" if count == 1 else "devices"
+    terminal.say(f"Saved the keys of {count} {devices}{place}.")
+    names = {stored_keys.marks(item, "labels").get(KEY, "") for item in secrets}
+    if "" in names:
+        terminal.say("Anyone with this backup can imitate the devices, so keep it private.")
+    if file != "-" and any((folder / ".git").exists() for folder in path.resolve().parents):
+        terminal.say(f"{path} is inside a git repository. Move it, so that you do not commit it.")
+    if needed := ", ".join(sorted(names - {""})):
+        terminal.say(
+            "Also save /etc/bluetooth.liken.sh/keys of a node. The backup cannot be read without"
+            f" these keys from that file: {needed}."
+        )
+    return OK
+
+
+def contents(cluster: Objects) -> list[Object]:
+    """Return the Adapters, Peripherals and Secrets for a backup, without cluster-specific data.
+
+    A device that is being unpaired is left out, and so is a Secret that is being deleted.
+    """
+    kept = {
+        name: peripheral
+        for name, peripheral in cluster.peripherals.items()
+        if not _is_deleted(peripheral)
+    }
+    unpaired = cluster.peripherals.keys() - kept.keys()
+    secrets = [
+        _marked(secret, kept.get(stored_keys.address(name)))
+        for name, secret in cluster.secrets.items()
+        if stored_keys.role(name)
+        and stored_keys.address(name) not in unpaired
+        and not _is_deleted(secret)
+    ]
+    return [*map(stored_keys.portable, (*cluster.adapters.values(), *kept.values(), *secrets))]
+
+
+def _marked(secret: Object, peripheral: Object | None) -> Object:
+    """Return the Secret of a bond with the annotations that a restore needs from its Peripheral.
+
+    They say whether the device is blocked, which the operator may not have copied to the Secret
+    yet, and when it was first paired, which releases up to 0.4.0 did not record there. Other
+    Secrets, and a bond without a Peripheral, are returned unchanged.
+    """
+    if stored_keys.role(secret["metadata"]["name"]) != "bond" or peripheral is None:
+        return secret
+    annotations = {BLOCKED: str(stored_keys.is_blocked(peripheral, secret)).lower()}
+    created_at = peripheral["metadata"].get("creationTimestamp")
+    is_paired_here = created_at and peripheral.get("status", {}).get("pairedAt")
+    if is_paired_here and FIRST_PAIRED not in stored_keys.marks(secret, "annotations"):
+        annotations[FIRST_PAIRED] = created_at
+    return stored_keys.annotated(secret, annotations)
+
+
+def _is_deleted(item: Object) -> bool:
+    return "deletionTimestamp" in item["metadata"]
+
+
+def _write(path: Path, text: str) -> None:
+    """Write a file atomically, so that only the user can read it. Raises Problem.
+
+    mkstemp gives the file the mode 0600. An earlier backup at the same path stays intact until the
+    rename.
+    """
+    temporary = ""
+    try:
+        descriptor, temporary = tempfile.mkstemp(prefix=f".{path.name}.", dir=path.resolve().parent)
+        with os.fdopen(descriptor, "w", encoding="utf-8") as file:
+            file.write(text)
+            file.flush()
+            os.fsync(descriptor)
+        Path(temporary).replace(path.resolve())
+    except OSError as error:
+        raise Problem(f"{path} cannot be written: {error.strerror}.") from None
+    finally:
+        if temporary:
+            Path(temporary).unlink(missing_ok=True)

@@ -1,0 +1,166 @@
+"""Tells the user, after `pair` has paired an input device, how to give it to a workload."""
+
+from __future__ import annotations
+
+import shlex
+import time
+from dataclasses import replace
+
+from ...cluster import read_cluster, rollout, turns
+from ...cluster.kubectl import Kubectl, KubectlError
+from ...cluster.lookup import find
+from ...model.claims import selection_change
+from ...model.claims.selection import Selection
+from ...model.cluster import Cluster, Controller
+from ...model.forecast.forecast import Forecast, forecast
+from ...model.forecast.shortage import wants
+from ...model.forecast.turn import Turn, advice, notes, to_restart
+from ...model.objects import Peripheral
+from ...model.programs import allocated_to, program_of, programs
+from ...problem import OK, UNFINISHED, Problem
+from ...terminal import Terminal
+
+# The operator learns the kind of a device when its input nodes appear, just after the pairing.
+# After ten seconds without them, it reports that the driver has failed.
+_KIND_KNOWN_WITHIN = 20.0  # seconds
+_INTERVAL = 1.0  # seconds
+_RESTART_TIMEOUT = 120  # seconds
+
+
+def wait_for_inputs(kubectl: Kubectl, paired: Peripheral) -> Peripheral:
+    """Poll a newly paired device until its input classes, such as joystick, are known. Return it.
+
+    The wait ends early if the device is not connected, or if the operator reports a fault.
+    """
+    end = time.monotonic() + _KIND_KNOWN_WITHIN
+    while not paired.inputs and paired.connected.status == "True" and time.monotonic() < end:
+        if failure_of(paired):
+            break
+        time.sleep(_INTERVAL)
+        paired = find(kubectl, paired.name)
+    return paired
+
+
+def failure_of(paired: Peripheral) -> str:
+    """Return why a newly paired device has delivered no input, if the operator knows a fault."""
+    if paired.inputs:
+        return ""
+    if paired.stable.status == "False":
+        return paired.stable.message
+    return paired.ready.message if paired.ready.reason == "InputNodeMissing" else ""
+
+
+def suggest_next_step(
+    kubectl: Kubectl, terminal: Terminal, paired: Peripheral, *, may_ask: bool
+) -> int:
+    """Tell the user how a workload gets a newly paired device. Return the exit status.
+
+    If a running workload would take the device at its next start and `may_ask` is set, the function
+    offers to restart that workload. Otherwise it prints the commands to run, or the workload that
+    already uses the device.
+    """
+    cluster = read_cluster.read_if_used(kubectl)
+    controller = cluster.controller(paired.name)
+    if controller is not None and controller.claim:
+        users = [
+            program for program in programs(cluster) if controller in allocated_to(cluster, program)
+        ]
+        terminal.say(f"It belongs to {users[0].workload if users else controller.claim}.")
+        return OK
+    with_room = _with_room_for(cluster, paired)
+    for found in with_room:
+        workload = found.program.workload
+        turn = to_restart(cluster, found)
+        if may_ask and _agrees(kubectl, terminal, cluster, turn):
+            return _restart(kubectl, terminal, cluster, turn, paired)
+        terminal.say(f"{workload} takes it at its next start. This restarts it:")
+        terminal.say(f"    {advice(cluster, found)}")
+    if not with_room:
+        _suggest_use(kubectl, terminal, cluster, paired, controller)
+    return OK
+
+
+def _with_room_for(cluster: Cluster, paired: Peripheral) -> list[Forecast]:
+    """Forecast the running workloads that a restart would give a new device, once it is on."""
+    cluster = cluster.with_connected(paired.name)
+    running = (
+        forecast(cluster, program)
+        for program in programs(cluster)
+        if program.replicas and allocated_to(cluster, program)
+    )
+    return [found for found in running if found.is_helped_by_restart(paired.name)]
+
+
+def _agrees(kubectl: Kubectl, terminal: Terminal, now: Cluster, turn: Turn) -> bool:
+    """Ask whether to restart a workload, unless the restart would fail or lose its controllers."""
+    if reason := turns.why_not(kubectl, now, turn):
+        terminal.say(f"{turn.workload} has room for it, but is not restarted: {reason}")
+        return False
+    for note in notes(now, turn):
+        terminal.say(note)
+    question = f"{turn.workload} has room for it. Restart it now? What is not saved is lost."
+    return terminal.confirm(question + turns.also_stopped(turn), "")
+
+
+def commands_for(paired: Peripheral, namespace: str) -> tuple[list[str], list[str]]:
+    """Return two lists of instructions: how to give a device to a Deployment, and to one pod."""
+    place = f" -n {shlex.quote(namespace)}" if namespace else ""
+    selection = "--players 4" if paired.is_gamepad else paired.address
+    return [
+        "To give it to a Deployment, run this with its name:",
+        f"kubectl bluetooth use deployment/NAME {selection}{place}",
+    ], [
+        "To create the claim for a single pod, run:",
+        f"kubectl bluetooth claim {paired.address}{place} | kubectl apply -f -",
+    ]
+
+
+def _suggest_use(
+    kubectl: Kubectl,
+    terminal: Terminal,
+    cluster: Cluster,
+    paired: Peripheral,
+    controller: Controller | None,
+) -> None:
+    """Print the commands that add a device to a workload without taking its other devices away."""
+    for program in programs(cluster):
+        if not (program.templates and program.item and controller):
+            continue
+        before = Selection.of(program.templates[0])
+        if wants(cluster, program, controller) and not allocated_to(cluster, program):
+            terminal.say(f"{program.workload} takes it when its pod starts.")
+            continue
+        after = replace(before, named=(paired.address,), players=0, any_other="")
+        if paired.is_gamepad and before.players:
+            after = replace(after, named=(), players=min(before.players + 1, 8))
+        if both := selection_change.combined(cluster, program, before, after):
+            terminal.say(f"To add it to {program.workload}, run:")
+            terminal.say(both.command(program.workload))
+    for_deployment, _ = commands_for(paired, kubectl.namespace)
+    for line in for_deployment:
+        terminal.say(line)
+
+
+def _restart(
+    kubectl: Kubectl, terminal: Terminal, now: Cluster, turn: Turn, paired: Peripheral
+) -> int:
+    """Restart a workload, and check that it has taken the new device. Return the exit status."""
+    workload = turn.workload
+    try:
+        is_new = turns.run(kubectl, terminal, now, turn.moves)
+    except (KubectlError, Problem) as error:
+        terminal.say(f"The device is paired, but {workload} was not restarted: {error}")
+        return UNFINISHED
+    if not rollout.follow(kubectl, terminal, workload, is_new, _RESTART_TIMEOUT):
+        return UNFINISHED
+    cluster = read_cluster.read(kubectl, workload.namespace)
+    if all(
+        controller.name != paired.name
+        for controller in allocated_to(cluster, program_of(cluster, workload))
+    ):
+        terminal.say(
+            f"The new pod did not get {paired.label}. Keep the device switched on, and restart"
+            f" {workload} again."
+        )
+        return UNFINISHED
+    return OK

@@ -1,0 +1,130 @@
+"""`kubectl bluetooth switch`: lets a workload play now, with the controllers that are on."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+
+from ..cluster import read_cluster, rollout, turns
+from ..cluster.kubectl import Kubectl, KubectlError, Object
+from ..cluster.workload_lookup import workload_and_devices
+from ..model.cluster import Cluster, Workload
+from ..model.forecast.forecast import forecast
+from ..model.forecast.missing_names import advice_without_missing
+from ..model.forecast.turn import Start, Turn, notes, to_go_back, to_play
+from ..model.programs import allocated_to, our_claims, program_of
+from ..model.text import readable
+from ..problem import OK, UNFINISHED, USAGE, Problem
+from ..terminal import Terminal, steps
+
+_UNCHANGED = "Nothing was changed."
+
+
+@dataclass(frozen=True)
+class Options:
+    """The command line options of `kubectl bluetooth switch`. `timeout` is in seconds."""
+
+    # KIND/NAME, or KIND and NAME, or the name of a Deployment.
+    words: Sequence[str]
+    yes: bool = False
+    dry_run: bool = False
+    timeout: int = 120
+    force: bool = False
+
+
+def switch(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
+    """Stop the workloads that have or await the controllers of a workload, and start that workload.
+
+    Returns the exit status.
+    """
+    terminal.wait()
+    item, more = workload_and_devices(kubectl, options.words[0], options.words[1:])
+    if more:
+        raise Problem("Name one workload. It gets the controllers that use has chosen.", USAGE)
+    workload = Workload.of(item)
+    now = read_cluster.read(kubectl, workload.namespace).with_workload(item)
+    turn = _plan(kubectl, terminal, now, workload, force=options.force)
+    steps.show_texts(terminal, [*map(str, turn.moves)], notes(now, turn))
+    if options.dry_run:
+        terminal.say(steps.DRY_RUN)
+        return OK
+    must_ask = turn.ends_a_program and not options.yes
+    if must_ask and not terminal.confirm("Continue? What is not saved is lost.", "Add --yes."):
+        raise Problem(_UNCHANGED, UNFINISHED)
+    try:
+        is_new = turns.run(kubectl, terminal, now, turn.moves, options.timeout)
+        if _plays(kubectl, terminal, turn, is_new, options.timeout):
+            return OK
+    except (KubectlError, Problem) as error:
+        terminal.say(str(error))
+    except KeyboardInterrupt:
+        _print_way_back(terminal, turn)
+        raise
+    _offer_way_back(kubectl, terminal, turn, options)
+    return UNFINISHED
+
+
+def _plan(
+    kubectl: Kubectl, terminal: Terminal, now: Cluster, workload: Workload, *, force: bool
+) -> Turn:
+    """Return the steps that let a workload play, or raise an error if they would not help it."""
+    program = program_of(now, workload)
+    if not any(our_claims(now, program.model_pod)):
+        raise Problem(f"{workload} has no claim for controllers. Add one:\n    {workload.use}")
+    found = forecast(now, program)
+    if found.obstacle is not None:
+        command = found.obstacle.command and f"    {found.obstacle.command}"
+        lines = (readable(found.obstacle.text), command, *advice_without_missing(now, program))
+        raise Problem("\n".join(filter(None, (*lines, _UNCHANGED))), UNFINISHED)
+    if found.doubt:
+        terminal.say(found.doubt)
+    turn = to_play(now, found)
+    if not force and (objection := turns.objection(kubectl, now, turn)):
+        raise Problem(f"{objection} {_UNCHANGED} To switch anyway, add --force.", UNFINISHED)
+    turns.try_rights(kubectl, now, turn)
+    return turn
+
+
+def _plays(
+    kubectl: Kubectl, terminal: Terminal, turn: Turn, is_new: Callable[[Object], bool], timeout: int
+) -> bool:
+    """Wait until a workload runs, and return whether it has the promised controllers."""
+    workload = turn.workload
+    if not timeout:
+        terminal.say(f"The next pod of {workload} gets the controllers.")
+        return True
+    if not rollout.follow(kubectl, terminal, workload, is_new, timeout):
+        return False
+    # With several nodes, the scheduler can have chosen a node whose controllers are all off.
+    now = read_cluster.read(kubectl, workload.namespace)
+    promised = {controller.name for controller in turn.outcome.controllers}
+    missed = [found for found in now.controllers if found.name in promised and found.is_on]
+    has = allocated_to(now, program_of(now, workload))
+    if missed and not any(controller.is_on for controller in has):
+        terminal.say(readable(f"It did not get {missed[0]}, and has no controller that is on."))
+        return False
+    return True
+
+
+def _offer_way_back(kubectl: Kubectl, terminal: Terminal, turn: Turn, options: Options) -> None:
+    """Offer to stop a workload that has not started, and to start the earlier workloads again."""
+    moves = to_go_back(turn)
+    earlier = [move.workload for move in moves if isinstance(move, Start)]
+    if not earlier:
+        return
+    question = f"Go back to {' and '.join(map(str, earlier))}?"
+    if options.yes or not terminal.interactive or not terminal.confirm(question, ""):
+        _print_way_back(terminal, turn)
+        return
+    now = read_cluster.read(kubectl, turn.workload.namespace)
+    is_new = turns.run(kubectl, terminal, now, moves, options.timeout)
+    for workload in earlier:
+        if options.timeout:
+            rollout.follow(kubectl, terminal, workload, is_new, options.timeout)
+
+
+def _print_way_back(terminal: Terminal, turn: Turn) -> None:
+    if turn.outcome.holders:
+        terminal.say("To go back, run:")
+    for other in turn.outcome.holders:
+        terminal.say(f"    {other.switch}")

@@ -1,0 +1,1 @@
+"""`kubectl bluetooth unpair`, which also restarts the workloads that had the device."""

@@ -1,0 +1,1 @@
+"""`kubectl bluetooth use`, which gives controllers to a workload."""

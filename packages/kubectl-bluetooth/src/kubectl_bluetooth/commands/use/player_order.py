@@ -1,0 +1,31 @@
+"""What `kubectl bluetooth use` says about the order of the players."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ...cluster.kubectl import Object
+from ...model.claims.selection import SWITCHED_ON
+from ...model.cluster import Cluster, devices_of
+from ...model.forecast.shortage import can_get
+from ...model.objects import address_of
+
+
+def notes(now: Cluster, template: Object) -> Iterator[str]:
+    """Yield what a user should know if a claim template lets the players change."""
+    devices = devices_of(template)
+    orders = (block["opaque"]["parameters"].get("order") for block in devices["config"])
+    if SWITCHED_ON not in orders:
+        return
+    yield (
+        "The first gamepad that is switched on becomes player 1, so the players can change after a"
+        " long pause. --fixed-order prevents that."
+    )
+    gamepads = [
+        controller
+        for controller in now.controllers
+        if controller.attributes.get("inputKind") == "gamepad" and can_get(now, devices, controller)
+    ]
+    for gamepad in gamepads:
+        if len(gamepads) > 1 and not gamepad.attributes.get("commonLayout"):
+            yield f"{address_of(gamepad.name)} changes players only with gamepads of its own model."

@@ -1,0 +1,220 @@
+"""Describes what the selectors of a request ask for, and explains why no paired device matches."""
+
+from __future__ import annotations
+
+import json
+import re
+import shlex
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from typing import Any
+
+from ..cluster import Cluster, Controller
+from ..finding import Finding
+from ..objects import GROUP, Object, address_of, parse_address
+from ..selectors import may_match
+
+ATTRIBUTES = f'device.attributes["{GROUP}"]'
+_KIND = f'{ATTRIBUTES}.?inputKind.orValue("")'
+_ICON = f'{ATTRIBUTES}.?icon.orValue("")'
+# The selectors of release 0.3.0, whose operator does not publish the attribute inputKind.
+_EARLIER_GAMEPAD = f'has({ATTRIBUTES}.joystick) && {_ICON} != "input-keyboard"'
+_EARLIER_REMOTE = (
+    f'has({ATTRIBUTES}.key) && !has({ATTRIBUTES}.audioSink) && {_ICON} != "input-mouse" && '
+    f'(!has({ATTRIBUTES}.joystick) || {_ICON} == "input-keyboard")'
+)
+GAMEPAD = f'{_KIND} == "gamepad" || ({_KIND} == "" && {_EARLIER_GAMEPAD})'
+REMOTE = f'{_KIND} in ["keyboard", "remote"] || ({_KIND} == "" && {_EARLIER_REMOTE})'
+# Without device taints, only this selector keeps a claim from a controller that is blocked or is
+# being unpaired.
+AVAILABLE = f"!has({ATTRIBUTES}.unavailable)"
+_UNAVAILABLE = {"blocked": "is blocked", "unpairing": "is being unpaired", "gone": "was unpaired"}
+
+_CLASSES = ("joystick", "key", "keyboard", "mouse", "touchpad", "accelerometer")
+# The attributes of a hypothetical controller that is not paired yet. None stands for any value.
+_OF_ANY_DEVICE = dict.fromkeys(
+    (*_CLASSES, "input", "connected", "icon", "rumble", "lights", "hidraw")
+)
+_KINDS = ("gamepad", "keyboard", "remote", "mouse")
+_COMPARISON = r"""\.{}\s*==\s*("(?:\\.|[^"\\])*"|'[^'\\]*')"""
+_MOST_LISTED = 8
+_PAIR = "kubectl bluetooth pair"
+
+
+def expressions(cluster: Cluster, option: Object) -> list[str]:
+    """Return the CEL selectors that apply to a request: first its DeviceClass's, then its own.
+
+    `option` is one alternative of the request.
+    """
+    of_class = cluster.classes.get(option["deviceClassName"], {}).get("spec", {})
+    selectors = (*of_class.get("selectors", ()), *option.get("selectors", ()))
+    return [selector["cel"]["expression"] for selector in selectors]
+
+
+def fits(selectors: Sequence[str], attributes: Mapping[str, Any], **changes: object) -> bool:
+    """Return whether all CEL selectors may match a device with these attributes.
+
+    `changes` overrides attributes, such as `connected=True`.
+    """
+    return all(may_match(selector, {**attributes, **changes}) for selector in selectors)
+
+
+def compared_with(attribute: str, selectors: Sequence[str]) -> str:
+    """Return the string that CEL selectors compare an attribute with, or an empty string.
+
+    For the attribute `name` and a selector that contains `.name == "Pad"`, the result is Pad.
+    """
+    if found := re.search(_COMPARISON.format(attribute), "\n".join(selectors)):
+        with suppress(ValueError):
+            return str(json.loads(found[1]))
+        return found[1][1:-1]
+    return ""
+
+
+def wanted_kinds(selectors: Sequence[str]) -> list[str]:
+    """Return the kinds of input device, such as "gamepad", that the CEL selectors can match."""
+    return [kind for kind in _KINDS if fits(selectors, _OF_ANY_DEVICE, inputKind=kind)]
+
+
+def describe(selectors: Sequence[str]) -> str:
+    """Return a phrase that says what the CEL selectors ask for, such as "a gamepad"."""
+    if name := compared_with("name", selectors):
+        return f'the controller with the name "{name}"'
+    if address := compared_with("address", selectors):
+        return f"the controller with the address {address}"
+    if _EARLIER_GAMEPAD in selectors or wanted_kinds(selectors) == ["gamepad"]:
+        return "a gamepad"
+    if _EARLIER_REMOTE in selectors or wanted_kinds(selectors) == ["keyboard", "remote"]:
+        return "a remote or a keyboard"
+    own = (selector for selector in selectors if selector != AVAILABLE)
+    conditions = " && ".join(own).replace(f"{ATTRIBUTES}.", "")
+    conditions = conditions.replace(f'device.driver == "{GROUP}" &&', "").strip()
+    return f"a device for which this holds: {conditions}" if conditions else "a controller"
+
+
+def mismatch(
+    cluster: Cluster,
+    option: Object,
+    suspects: Sequence[Controller] = (),
+    needed: Sequence[Controller] = (),
+) -> Finding:
+    """Return a finding that explains why no paired device matches a request, and what to do.
+
+    `option` is one alternative of a device request in a claim. `suspects` are controllers that may
+    have matched before. The advice, such as to rename a controller, considers them first. It never
+    concerns the controllers in `needed`, which other requests of the claim name.
+    """
+    selectors = expressions(cluster, option)
+    paired = [controller for controller in cluster.controllers if not controller.is_media_bus]
+    reasons = [
+        f"{controller} {_why_not(selectors, controller)}" for controller in paired[:_MOST_LISTED]
+    ]
+    if len(paired) > _MOST_LISTED:
+        reasons.append(f"{len(paired) - _MOST_LISTED} more do not fit either")
+    why = f"No paired controller matches: {'; '.join(reasons)}." if paired else "None is paired."
+    free = [*suspects, *(controller for controller in paired if not controller.claim)]
+    advice, command = _advice(selectors, [found for found in free if found not in needed])
+    return Finding("problem", f"It asks for {describe(selectors)}. {why} {advice}", command)
+
+
+def _why_not(selectors: Sequence[str], controller: Controller) -> str:
+    """Return a phrase, such as "is off", that says why a controller fails the selectors."""
+    attributes = controller.attributes
+    failed = [selector for selector in selectors if not may_match(selector, attributes)]
+    referenced = list(dict.fromkeys(re.findall(r"\]\.\??(\w+)", " ".join(failed))))
+    if reason := attributes.get("unavailable"):
+        return _UNAVAILABLE.get(reason, "is unavailable")
+    if "input" not in attributes:
+        return "is not an input device"
+    if fits(selectors, attributes, connected=True):
+        return "is off"
+    for attribute in ("name", "address"):
+        if compared_with(attribute, failed):
+            return f"has another {attribute}"
+    if _has_never_connected(controller):
+        return "has not connected since it was paired"
+    kind = attributes.get("inputKind")
+    wanted = wanted_kinds(selectors)
+    if wanted and kind in _KINDS and kind not in wanted:
+        return f"is a {kind}"
+    facts = [
+        f"{name} {json.dumps(attributes[name])}" if name in attributes else f"no {name}"
+        for name in referenced
+    ]
+    return f"has {', '.join(facts)}" if facts else "does not fit"
+
+
+def _has_never_connected(controller: Controller) -> bool:
+    attributes = controller.attributes
+    return "input" in attributes and attributes.keys().isdisjoint((*_CLASSES, "inputKind"))
+
+
+def _advice(selectors: Sequence[str], free: Sequence[Controller]) -> tuple[str, str]:
+    """Return a sentence and a command that tell the user how to get a matching controller.
+
+    `free` lists the paired controllers to consider. Pairing is advised only if it can help. The
+    command can be empty.
+    """
+    if advice := _advice_for_paired(selectors, free):
+        return advice
+    if name := compared_with("name", selectors):
+        for controller in free:
+            if fits(selectors, controller.attributes, name=name, connected=True):
+                text = f"If {controller} is the one that is meant, give it that name:"
+                return text, _renaming(controller, name)
+        return "Pair the controller, and give it that name:", _PAIR
+    if written := compared_with("address", selectors):
+        if written == parse_address(written):
+            return "Pair that controller:", f"{_PAIR} {written}"
+        return "Write the address in upper case with colons.", ""
+    if wanted_kinds(selectors) == ["gamepad"] and any(map(_could_be_a_gamepad, free)):
+        hint = "If one of them is a gamepad, set spec.inputKind of its Peripheral to gamepad."
+        return f"{hint} Otherwise pair one:", _PAIR
+    kinds = wanted_kinds(selectors)
+    if "remote" in kinds and any(other.attributes.get("inputKind") == "gamepad" for other in free):
+        hint = "If one of them is a remote, set spec.inputKind of its Peripheral to remote."
+        return f"{hint} Otherwise pair one:", _PAIR
+    if kinds:
+        return "Pair one:", _PAIR
+    return "Compare the selector with their attributes:", "kubectl get resourceslices -o yaml"
+
+
+def _advice_for_paired(
+    selectors: Sequence[str], free: Sequence[Controller]
+) -> tuple[str, str] | None:
+    """Return advice and a command if a controller only has to be switched on or unblocked."""
+    for controller in free:
+        if "unavailable" in controller.attributes:
+            continue
+        is_unknown = _has_never_connected(controller) and wanted_kinds(selectors)
+        if is_unknown or fits(selectors, controller.attributes, connected=True):
+            return f"Press a button on {controller}.", ""
+    for controller in free:
+        if _would_fit_unblocked(selectors, controller):
+            return "Unblock it:", f"kubectl bluetooth unblock {address_of(controller.name)}"
+    return None
+
+
+def _would_fit_unblocked(selectors: Sequence[str], controller: Controller) -> bool:
+    attributes = dict(controller.attributes)
+    if attributes.pop("unavailable", "") != "blocked":
+        return False
+    if attributes.get("inputKind") == "unavailable":
+        del attributes["inputKind"]
+    return fits(selectors, attributes, connected=True)
+
+
+def could_select_paired_device(selectors: Sequence[str]) -> bool:
+    """Return whether CEL selectors may match a paired device, and not only a media bus."""
+    return "mediaBus" not in " ".join(selectors) or fits(selectors, _OF_ANY_DEVICE)
+
+
+def _could_be_a_gamepad(controller: Controller) -> bool:
+    return controller.attributes.get("inputKind") in ("keyboard", "remote")
+
+
+def _renaming(controller: Controller, name: str) -> str:
+    """Return the `kubectl bluetooth rename` command line that gives a controller this name."""
+    end_of_options = ["--"] if name.startswith("-") else []
+    words = ["kubectl", "bluetooth", "rename", *end_of_options, address_of(controller.name), name]
+    return shlex.join(words)

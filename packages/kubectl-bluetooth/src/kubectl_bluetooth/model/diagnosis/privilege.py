@@ -1,0 +1,153 @@
+"""Explains what can break in a privileged container that has a claim for controllers.
+
+A privileged container gets a copy of each device file that the node has when the container starts.
+SDL prefers a gamepad's real hidraw device to the files of the claim. That device disappears when
+the gamepad sleeps, and the container never gets its successor. The variable SDL_JOYSTICK_HIDAPI=0
+makes SDL ignore all hidraw devices, so `kubectl bluetooth use` sets it in such a container. It also
+hides the claim's own hidraw device, so it must not stay once that device is wanted.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ..cluster import Cluster, annotations_of
+from ..finding import Finding
+from ..forecast.shortage import can_get
+from ..managers import source_of
+from ..objects import GROUP, Object
+from ..pod_containers import containers_of, in_their_lists
+from ..programs import Program, has_discovery
+from .checks import use_again
+from .input_reader import is_privileged
+from .mount_collisions import mounts_udev
+
+HIDAPI = "SDL_JOYSTICK_HIDAPI"
+HIDAPI_OFF = {"name": HIDAPI, "value": "0"}
+WITHOUT_HIDAPI = {"name": HIDAPI, "$patch": "delete"}
+# The annotation of a workload that names the container in which `use` has set the variable.
+ADDED = f"{GROUP}/sdl-hidapi-off"
+
+
+def variable_of(container: Object) -> Object | None:
+    """Return the entry for SDL_JOYSTICK_HIDAPI in the `env` of a container, or None."""
+    return next((entry for entry in container.get("env", ()) if entry["name"] == HIDAPI), None)
+
+
+def container_with_our_variable(item: Object | None) -> str:
+    """Return the container of a workload in which `use` has set the variable, or an empty string.
+
+    A variable whose value somebody has changed since then belongs to that user.
+    """
+    if item is None:
+        return ""
+    name = annotations_of(item).get(ADDED, "")
+    containers = containers_of(item)
+    is_unchanged = any(
+        container["name"] == name and variable_of(container) == HIDAPI_OFF
+        for container in containers
+    )
+    return name if is_unchanged else ""
+
+
+def needs_variable(cluster: Cluster, devices: Object, container: Object) -> bool:
+    """Return whether SDL in a container would prefer the real gamepads to the files of its claim.
+
+    `devices` is the `devices` field of the claim. With `discovery: [hidraw]` the result is false,
+    because the variable would hide the claim's hidraw device too.
+    """
+    if not is_privileged(container) or has_discovery(cluster, devices, "hidraw"):
+        return False
+    gamepads = (found for found in cluster.controllers if "joystick" in found.attributes)
+    return has_discovery(cluster, devices, "joydev") or any(
+        can_get(cluster, devices, gamepad) for gamepad in gamepads
+    )
+
+
+def warnings(
+    cluster: Cluster, program: Program, spec: Object, container: Object, devices: Object
+) -> Iterator[Finding]:
+    """Yield warnings about the privilege of a container with a claim, and about SDL's variable.
+
+    `spec` is the spec of the container's pod, and `devices` is the `devices` field of the claim.
+    """
+    yield from _about_sdl(cluster, program, container, devices)
+    if not is_privileged(container):
+        return
+    if mounts_udev(spec, container):
+        text = (
+            f"Its container {container['name']} is privileged and sees the node's udev. So"
+            " RetroArch and other programs that ask udev also list the real gamepads, which deliver"
+            " no input, and can make one of them player 1. Remove the mount of /run/udev, or in"
+            ' RetroArch set input_joypad_driver = "sdl2".'
+        )
+        yield Finding("warning", text)
+    yield _about_access(program, container)
+
+
+def _about_sdl(
+    cluster: Cluster, program: Program, container: Object, devices: Object
+) -> Iterator[Finding]:
+    """Yield a warning if SDL opens the wrong devices, or if its variable is no longer needed."""
+    name = container["name"]
+    variable = variable_of(container)
+    has_hidraw = has_discovery(cluster, devices, "hidraw")
+    is_ours = container_with_our_variable(program.item) == name
+    if variable == HIDAPI_OFF and has_hidraw:
+        text = (
+            f"Its container {name} sets {HIDAPI}=0, so a game with SDL ignores the hidraw device,"
+            " and gets no gyro, touchpad or adaptive triggers. Remove that variable"
+        )
+        yield _with_patch(program, text, {"name": name, "env": [WITHOUT_HIDAPI]})
+    elif is_ours and not is_privileged(container):
+        text = f"Its container {name} is no longer privileged, so it does not need {HIDAPI}=0."
+        yield Finding("warning", f"{text} This removes the variable:", use_again(program))
+    elif has_hidraw and is_privileged(container):
+        text = (
+            f"Its container {name} is privileged, so a game with SDL opens both the real gamepad"
+            " and the hidraw device of the claim. Each press then arrives twice, as two players,"
+            " until you remove the privilege."
+        )
+        yield Finding("warning", text)
+    elif variable is None and needs_variable(cluster, devices, container):
+        text = (
+            f"Its container {name} is privileged, so a game with SDL opens the real gamepad instead"
+            " of the files of the claim, and loses the gamepad at its first sleep. To prevent that,"
+            f" set {HIDAPI}=0"
+        )
+        if any("configMapRef" in source for source in container.get("envFrom", ())):
+            yield Finding("warning", f"{text}, unless its ConfigMap sets that variable already.")
+        elif program.templates:
+            yield Finding("warning", f"{text} with this command:", use_again(program))
+        else:
+            yield _with_patch(program, text, {"name": name, "env": [HIDAPI_OFF]})
+
+
+def _about_access(program: Program, container: Object) -> Finding:
+    """Return the warning that a container is privileged, with the command that ends the privilege.
+
+    The command also removes the variable that `use` has set because of the privilege.
+    """
+    text = (
+        f"Its container {container['name']} is privileged, so it can still read every device of the"
+        " node. Unless it needs that for something else, such as a GPU, remove privileged: true"
+    )
+    change: Object = {"name": container["name"], "securityContext": {"privileged": None}}
+    if container_with_our_variable(program.item) != container["name"]:
+        return _with_patch(program, text, change)
+    change["env"] = [WITHOUT_HIDAPI]
+    return _with_patch(program, text, change, metadata={"annotations": {ADDED: None}})
+
+
+def _with_patch(program: Program, advice: str, change: Object, **more: Object) -> Finding:
+    """Return a warning that says where to follow an advice, and has a command if one can do it.
+
+    `advice` lacks its full stop. `change` is the patch for one container, and `more` are further
+    members of the patch for the workload.
+    """
+    source = source_of(program.item) if program.item is not None else ""
+    lists = in_their_lists(program.model_pod["spec"], [change])
+    command = program.workload.patch_command({"spec": lists}, **more)
+    if source or not command:
+        return Finding("warning", f"{advice} in {source or 'its manifest'}.")
+    return Finding("warning", f"{advice} in your manifest, and with this command:", command)

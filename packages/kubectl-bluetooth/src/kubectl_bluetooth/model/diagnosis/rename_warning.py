@@ -1,0 +1,26 @@
+"""Finds the workloads that would no longer find a controller after it is renamed."""
+
+from __future__ import annotations
+
+from ..cluster import Cluster, as_attribute
+from ..forecast.shortage import wants
+from ..programs import Program, programs
+from ..text import readable
+
+
+def broken_by_rename(cluster: Cluster, device: str, name: str) -> list[Program]:
+    """Return the workloads whose claims match a device now, but would not match it after a rename.
+
+    `device` is the name of the Peripheral. `name` is its new alias or, if the alias is removed, the
+    name that the device reports.
+    """
+    renamed = cluster.with_attribute("name", as_attribute(readable(name)), device)
+    before = cluster.controller(device)
+    after = renamed.controller(device)
+    if before is None or after is None:
+        return []
+    return [
+        program
+        for program in programs(cluster)
+        if wants(cluster, program, before) and not wants(renamed, program, after)
+    ]

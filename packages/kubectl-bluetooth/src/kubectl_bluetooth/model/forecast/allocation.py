@@ -1,0 +1,144 @@
+"""Imitates how the scheduler chooses the controllers of one pod on one node.
+
+The scheduler tries the alternatives of each request in their order, and the devices in the order of
+the ResourceSlice. It takes an earlier choice back if a later request cannot be served otherwise
+(k8s.io/dynamic-resource-allocation, structured/internal/stable/allocator_stable.go).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from functools import cache
+from itertools import combinations
+from typing import NamedTuple
+
+from ..claims.selector_mismatch import expressions
+from ..cluster import Cluster, Controller, options, requests
+from ..objects import GROUP, Object
+from ..programs import class_specs
+from ..selectors import is_understood
+from .shortage import matching, may_be_ours, untolerated
+
+# A tenant can write a claim for which the search would take hours.
+_MOST_CHOICES = 20_000
+
+
+class TooManyChoicesError(Exception):
+    """Raised if the controllers can be distributed over the requests in too many ways."""
+
+
+class Option(NamedTuple):
+    """One alternative of a request."""
+
+    # The controllers that match it, free or not, in the order in which they are allocated.
+    candidates: Sequence[Controller]
+    # The number of controllers, or None for all candidates of the node.
+    needed: int | None = 1
+    # The names of the candidates with a taint that this alternative does not tolerate.
+    tainted: frozenset[str] = frozenset()
+    # Whether it has admin access, and therefore takes a controller from nobody.
+    only_watches: bool = False
+
+
+class Request(NamedTuple):
+    """One request of a claim, with the parameters that apply to it."""
+
+    alternatives: Sequence[Option]
+    parameters: Object
+
+
+# The controllers that each request of one pod takes.
+Allocation = Sequence[Sequence[Controller]]
+
+
+def parse(cluster: Cluster, devices: Object) -> list[Request]:
+    """Return the requests for controllers in the `devices` field of a claim."""
+    return [
+        Request(
+            [_option(cluster, option) for option in options(request)],
+            _parameters(cluster, devices, request["name"]),
+        )
+        for request in requests(devices)
+        if may_be_ours(cluster, request)
+    ]
+
+
+def unmodelled(cluster: Cluster, devices: Object) -> Iterator[str]:
+    """Yield a phrase, such as "constraints", for each part of a claim that `allocate` ignores."""
+    if devices.get("constraints"):
+        yield "constraints"
+    for request in requests(devices):
+        if not may_be_ours(cluster, request):
+            continue
+        for option in options(request):
+            if option.get("capacity"):
+                yield "a request for capacity"
+            if not all(
+                is_understood(selector, controller.attributes)
+                for controller in matching(cluster, option)
+                for selector in expressions(cluster, option)
+            ):
+                yield "a selector that only the scheduler can evaluate"
+
+
+def allocate(wanted: Sequence[Request], node: str, free: frozenset[str]) -> Allocation | None:
+    """Return what a pod gets on a node if these controllers are free, or None if too few are.
+
+    Raises TooManyChoicesError.
+    """
+    tried = 0
+
+    @cache
+    def serve(first: int, left: frozenset[str]) -> Allocation | None:
+        nonlocal tried
+        if first == len(wanted):
+            return []
+        if serve(first + 1, left) is None:
+            return None  # the later requests fail even if this request takes nothing
+        for choice in _choices(wanted[first], node, left):
+            tried += 1
+            if tried > _MOST_CHOICES:
+                raise TooManyChoicesError
+            rest = serve(first + 1, left - {controller.name for controller in choice})
+            if rest is not None:
+                return [choice, *rest]
+        return None
+
+    return serve(0, free)
+
+
+def _choices(request: Request, node: str, free: frozenset[str]) -> Iterator[Sequence[Controller]]:
+    """Yield the sets of controllers that a request can take, in the order of the scheduler."""
+    for option in request.alternatives:
+        near = [controller for controller in option.candidates if controller.node == node]
+        needed = max(len(near), 1) if option.needed is None else option.needed
+        tolerated = [controller for controller in near if controller.name not in option.tainted]
+        if not option.only_watches:
+            usable = [controller for controller in tolerated if controller.name in free]
+            yield from combinations(usable, needed)
+        elif len(tolerated) >= needed:
+            yield ()
+
+
+def _option(cluster: Cluster, option: Object) -> Option:
+    has_class = option["deviceClassName"] in cluster.classes or cluster.is_partial
+    candidates = matching(cluster, option) if has_class else []
+    return Option(
+        candidates,
+        None if option.get("allocationMode") == "All" else option.get("count", 1),
+        frozenset(controller.name for controller in candidates if untolerated(controller, option)),
+        bool(option.get("adminAccess")),
+    )
+
+
+def _parameters(cluster: Cluster, devices: Object, request: str) -> Object:
+    """Merge the parameters that the DeviceClasses and the claim give to one request."""
+    merged: Object = {}
+    for owner in (*class_specs(cluster, devices), devices):
+        for block in owner.get("config", ()):
+            names = [name.partition("/")[0] for name in block.get("requests") or [request]]
+            opaque = block.get("opaque", {})
+            parameters = opaque.get("parameters")
+            if opaque.get("driver") == GROUP and request in names and isinstance(parameters, dict):
+                merged |= parameters
+    return merged

@@ -1,0 +1,94 @@
+"""Collects what the next pods of a workload ask for, and finds what they would get."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+
+from ..cluster import Cluster, Controller, Workload, is_live, key_of
+from ..objects import Object
+from ..programs import PodClaim, Program, our_claims
+from ..workloads import OWN_CLAIM
+from . import placement
+from .allocation import Allocation, Option, Request, allocate, parse, unmodelled
+
+
+@dataclass(frozen=True)
+class Demand:
+    """The controllers that the next pods of a workload ask for, and their possible nodes."""
+
+    # The `devices` field of each claim.
+    claims: Sequence[Object]
+    # The requests of the first pod.
+    requests: Sequence[Request]
+    # The requests of each further pod. A claim without a template serves all pods at once.
+    further_requests: Sequence[Request]
+    # The claims without a template, as namespace/name.
+    standing_claims: Sequence[str]
+    # The nodes with controllers on which the pods can run.
+    nodes: Sequence[str]
+    # A part of the claims that is not imitated, such as "constraints". Usually empty.
+    unmodelled: str
+
+    @classmethod
+    def of(cls, cluster: Cluster, program: Program, instead: Object | None = None) -> Demand:
+        """Collect the requests of a workload's next pod.
+
+        `instead` is the `devices` field of a claim that replaces the claim which `use` has added.
+        """
+        pod = program.model_pod
+        claims = list(our_claims(cluster, pod))
+        if instead is not None:
+            claims = [claim for claim in claims if claim.name != OWN_CLAIM]
+            claims.append(PodClaim({"name": OWN_CLAIM}, instead))
+        first: list[Request] = []
+        further: list[Request] = []
+        standing = []
+        for claim in claims:
+            if "resourceClaimName" not in claim.entry:
+                parsed = parse(cluster, claim.devices)
+                first += parsed
+                further += parsed
+            elif claim.claim is not None:
+                standing.append(key_of(claim.claim))
+                first += _of_standing_claim(cluster, program.workload, claim)
+        fields = [claim.devices for claim in claims]
+        reasons = (reason for devices in fields for reason in unmodelled(cluster, devices))
+        nodes = placement.possible_nodes(cluster, program)
+        return cls(fields, first, further, standing, nodes, next(reasons, ""))
+
+    def pods(
+        self, node: str, free: Iterable[str], replicas: int, *, stays_on_node: bool = False
+    ) -> list[Allocation]:
+        """Return what each pod gets, as long as enough controllers are free.
+
+        The first pod runs on `node`. Each pod takes its best alternative, so one pod for four
+        players can leave no gamepad for a second pod. Raises TooManyChoicesError.
+        """
+        others = [] if stays_on_node or self.standing_claims else self.nodes
+        left = frozenset(free)
+        served: list[Allocation] = []
+        found = allocate(self.requests, node, left)
+        while found is not None and len(served) < replicas:
+            served.append(found)
+            left -= {controller.name for controller in taken(found)}
+            tries = (allocate(self.further_requests, name, left) for name in (node, *others))
+            found = next((result for result in tries if result is not None), None)
+        return served
+
+
+def taken(*pods: Allocation) -> list[Controller]:
+    """Return all controllers that some pods get."""
+    return [controller for pod in pods for request in pod for controller in request]
+
+
+def _of_standing_claim(cluster: Cluster, workload: Workload, claim: PodClaim) -> list[Request]:
+    """Return the requests of a claim without a template.
+
+    Such a claim keeps its controllers as long as a pod of another workload uses it.
+    """
+    assert claim.claim is not None
+    users = filter(is_live, cluster.users(key_of(claim.claim)))
+    if claim.held and any(Workload.of(pod) != workload for pod in users):
+        return [Request([Option(claim.held, len(claim.held))], {})]
+    return parse(cluster, claim.devices)

@@ -1,0 +1,256 @@
+"""Answers which controllers a workload would get if it started now, and what is in its way.
+
+Every command and the web page ask `forecast`. For example, Kodi has the only gamepad that is on,
+and a game asks for up to two gamepads. Alone, the game gets only a gamepad that is off. At best it
+gets both, and for that Kodi has to stop: Kodi is a "holder". A third workload that waits for the
+same gamepad has to stop too, because it would take the gamepad first: it is a "rival".
+
+`allocation` imitates the scheduler. `shortage` and `placement` word the reasons.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from ..cluster import Cluster, Controller, Workload
+from ..finding import Finding
+from ..objects import Object
+from ..programs import Program, allocated_to, our_claims, programs
+from . import placement
+from .allocation import Allocation, TooManyChoicesError
+from .demand import Demand, taken
+from .gains import Gain, improvements, losses, playable
+from .shortage import can_get, find_unmatched_request, shortage, too_many_replicas
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """What the new pods of a workload get, after certain other workloads have stopped."""
+
+    # The controllers of all its pods, if the scheduler chooses the best node.
+    controllers: Sequence[Controller] = ()
+    # The number of its pods that can start.
+    replicas: int = 0
+    # What its first pod gets on each node that the scheduler can choose, the best node first.
+    by_node: Mapping[str, Sequence[Controller]] = field(default_factory=dict)
+    # The running workloads that have to stop, each with its share of `controllers`.
+    holders: Mapping[Workload, Sequence[Controller]] = field(default_factory=dict)
+    # The workloads that wait for one of `controllers`, and would take it first.
+    rivals: Sequence[Workload] = ()
+
+
+@dataclass(frozen=True)
+class Forecast:
+    """What would happen if the pods of a workload ended, and started again now."""
+
+    program: Program
+    # The controllers that it has now.
+    has: Sequence[Controller]
+    # The outcome if no running workload stops.
+    alone: Outcome = Outcome()
+    # The best outcome, with the fewest holders that lead to it.
+    best: Outcome = Outcome()
+    # Why it cannot play even if other workloads stop.
+    obstacle: Finding | None = None
+    # Why a restart helps even if no holder stops, the most urgent reason first.
+    gains: Sequence[Gain] = ()
+    # A sentence that says why the outcomes are only a guess. Usually empty.
+    doubt: str = ""
+
+    @property
+    def needs_holders(self) -> bool:
+        """Whether some of its pods do not start unless the holders stop."""
+        return bool(self.best.holders) and self.alone.replicas < self.best.replicas
+
+    @property
+    def lacks_controller_that_is_on(self) -> bool:
+        """Whether it gets a controller that is on only if the holders stop."""
+        is_on_alone = any(controller.is_on for controller in self.alone.controllers)
+        held = (controller for share in self.best.holders.values() for controller in share)
+        return not is_on_alone and any(controller.is_on for controller in held)
+
+    def is_helped_by_restart(self, device: str) -> bool:
+        """Return whether a restart would let the workload use this device, or release it."""
+        concerned = [controller for gain in self.gains for controller in gain.controllers]
+        if not self.has:
+            concerned += self.alone.controllers
+        return any(controller.name == device for controller in concerned)
+
+
+def forecast(cluster: Cluster, program: Program, instead: Object | None = None) -> Forecast:
+    """Forecast the next start of a workload.
+
+    `instead` is the `devices` field of a claim that is to replace the claim which `use` has added.
+    """
+    has = allocated_to(cluster, program)
+    demand = Demand.of(cluster, program, instead)
+    search = _Search(cluster, program, demand)
+    bypass = placement.bypass(
+        cluster, program, program.next_pod["spec"] if program.next_pod else {}
+    )
+    gains = list(losses(cluster, has))
+    try:
+        alone = search.outcome(may_stop_others=False)
+        best = search.outcome(may_stop_others=True)
+        if not demand.unmodelled:
+            gains += improvements(cluster, program, demand, search.free(()))
+    except TooManyChoicesError:
+        doubt = _doubt("too many requests")
+        return Forecast(program, has, obstacle=bypass, gains=gains, doubt=doubt)
+    if demand.unmodelled:
+        return Forecast(program, has, alone, best, bypass, gains, _doubt(demand.unmodelled))
+    obstacle = bypass or next(search.obstacles(best), None)
+    return Forecast(program, has, alone, best, obstacle, gains)
+
+
+def _doubt(part: str) -> str:
+    return f"It is not known which controllers it will get, because its claim has {part}."
+
+
+class _Search:
+    """Tries the nodes on which a workload can run, and the workloads that could stop for it."""
+
+    def __init__(self, cluster: Cluster, program: Program, demand: Demand) -> None:
+        self._cluster = cluster
+        self._program = program
+        self._demand = demand
+        self._own_nodes = {controller.node for controller in allocated_to(cluster, program)}
+        # For each controller that can be had, the other workloads that have to stop first.
+        self._users = {
+            controller.name: users
+            for controller in cluster.controllers
+            if (users := self._users_of(controller)) is not None
+        }
+
+    def free(self, stopped: Collection[Workload]) -> list[str]:
+        """Name the controllers that are free once these workloads and the own pods have ended."""
+        return [name for name, users in self._users.items() if users.issubset(stopped)]
+
+    def outcome(self, *, may_stop_others: bool) -> Outcome:
+        """Return the outcome on the best node, for which as few workloads as possible stop."""
+        choices = {
+            node: self._fewest_holders(node) if may_stop_others else []
+            for node in self._demand.nodes
+        }
+        nodes = sorted(choices, key=lambda node: self._rank(node, choices[node]), reverse=True)
+        if not nodes or not (pods := self._pods(nodes[0], choices[nodes[0]])):
+            return Outcome()
+        stopped = choices[nodes[0]]
+        controllers = taken(*pods)
+        holders = {
+            holder: [found for found in controllers if holder in self._users[found.name]]
+            for holder in stopped
+        }
+        by_node = {
+            node: taken(served[0]) for node in nodes if (served := self._pods(node, stopped))
+        }
+        rivals = [
+            rival for rival in self._rivals(controllers, self.free(stopped)) if rival not in stopped
+        ]
+        return Outcome(controllers, len(pods), by_node, holders, rivals)
+
+    def obstacles(self, best: Outcome) -> Iterator[Finding]:
+        """Yield why the workload cannot play even in the best case, the surest reason first."""
+        cluster = self._cluster
+        program = self._program
+        if best.replicas:
+            faults = [cluster.fault_of(controller) for controller in best.controllers]
+            if all(faults):
+                yield from filter(None, faults)
+            if best.replicas < program.replicas:
+                yield too_many_replicas(program.workload, program.replicas, best.replicas)
+            return
+        claims = self._demand.claims
+        yield from filter(None, (find_unmatched_request(cluster, devices) for devices in claims))
+        suitable = [
+            controller
+            for controller in cluster.controllers
+            if any(can_get(cluster, devices, controller) for devices in claims)
+        ]
+        nodes = sorted({controller.node for controller in suitable})
+        spec = program.model_pod["spec"]
+        yield from filter(None, [placement.obstacle_on_all(cluster, spec, nodes)])
+        ending = {controller.claim for controller in suitable if controller.name in self._users}
+        for devices in claims:
+            yield from filter(None, [shortage(cluster, program.workload, devices, ending)])
+        if claims:
+            text = (
+                "No node on which it can run has all the controllers that it asks for at once. Ask"
+                " for fewer controllers, or pair more."
+            )
+            yield Finding("problem", text, "kubectl bluetooth list -o wide")
+
+    def _pods(self, node: str, stopped: Collection[Workload]) -> list[Allocation]:
+        return self._demand.pods(node, self.free(stopped), self._program.replicas_when_started)
+
+    def _worth(self, node: str, stopped: Collection[Workload]) -> tuple[int, int, int]:
+        """Count the pods that start, their controllers that are on, and those without a fault."""
+        pods = self._pods(node, stopped)
+        controllers = taken(*pods)
+        healthy = [found for found in controllers if not self._cluster.fault_of(found)]
+        return len(pods), len(playable(self._cluster, controllers)), len(healthy)
+
+    def _rank(self, node: str, stopped: Collection[Workload]) -> tuple[int, ...]:
+        """Return a key that is highest for the best node.
+
+        A program that can be played in its room stays there, even if another room has more.
+        """
+        pods, on, healthy = self._worth(node, stopped)
+        return pods, on > 0, healthy > 0, node in self._own_nodes, on, healthy, -len(stopped)
+
+    def _fewest_holders(self, node: str) -> list[Workload]:
+        """Return the workloads that have to stop for the best result on a node, and no others."""
+        stopped = sorted({user for users in self._users.values() for user in users})
+        most = self._worth(node, stopped)
+        for spared in list(stopped):
+            others = [workload for workload in stopped if workload != spared]
+            if self._worth(node, others) >= most:
+                stopped = others
+        return stopped
+
+    def _users_of(self, controller: Controller) -> set[Workload] | None:
+        """Return the other workloads that keep a controller, or None if one cannot be stopped."""
+        cluster = self._cluster
+        own = self._program.workload
+        if not controller.claim or controller.claim in self._demand.standing_claims:
+            return set()
+        users = cluster.keepers(controller, own)
+        if users is None or not all(map(cluster.can_stop, users - {own})):
+            return None
+        return users - {own}
+
+    def _rivals(self, mine: Sequence[Controller], free: Sequence[str]) -> Iterator[Workload]:
+        """Yield the workloads whose waiting pods could start with one of the controllers `mine`."""
+        cluster = self._cluster
+        for program in programs(cluster):
+            if program.workload == self._program.workload or not _is_waiting(cluster, program):
+                continue
+            demand = Demand.of(cluster, program)
+            if set(demand.standing_claims) & set(self._demand.standing_claims):
+                continue  # both workloads use the same controllers at once
+            for node in {controller.node for controller in mine} & set(demand.nodes):
+                wanted = (
+                    controller
+                    for request in demand.requests
+                    for option in request.alternatives
+                    for controller in option.candidates
+                    if not option.only_watches and controller.name not in option.tainted
+                )
+                if any(controller in mine for controller in wanted) and demand.pods(node, free, 1):
+                    yield program.workload
+                    break
+
+
+def _is_waiting(cluster: Cluster, program: Program) -> bool:
+    """Return whether a workload has a pod, or is about to have one, that waits for controllers."""
+    if program.item is not None and program.item["spec"].get("replicas") == 0:
+        return False
+    claims = [claim for pod in program.pods for claim in our_claims(cluster, pod)]
+    if claims:
+        return not all(claim.is_allocated for claim in claims)
+    if cluster.has_waiting_claim(program.workload):
+        return True
+    # Its pod may not exist yet, as in the middle of an update.
+    has_claim = any(our_claims(cluster, program.model_pod))
+    return bool(program.replicas) and has_claim and not allocated_to(cluster, program)

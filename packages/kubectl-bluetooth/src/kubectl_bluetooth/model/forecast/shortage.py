@@ -1,0 +1,223 @@
+"""Finds the controllers that a claim's request can get, and explains why it gets too few."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Sequence
+
+from ..claims.selection import DEVICE_CLASS
+from ..claims.selector_mismatch import compared_with, expressions, fits, mismatch
+from ..cluster import Cluster, Controller, Workload, options, requests
+from ..finding import Finding
+from ..objects import GROUP, Object
+from ..programs import Program, our_claims
+
+# The option for `kubectl patch` that sets the strategy of a Deployment to Recreate.
+RECREATE = """--patch='{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'"""
+
+
+def matching(cluster: Cluster, option: Object) -> list[Controller]:
+    """Return the controllers, free or not, that match the DeviceClass and selectors of a request.
+
+    `option` is one alternative of the request.
+    """
+    selectors = expressions(cluster, option)
+    return [
+        controller for controller in cluster.controllers if fits(selectors, controller.attributes)
+    ]
+
+
+def can_get(cluster: Cluster, devices: Object, controller: Controller) -> bool:
+    """Return whether a controller, once it is connected, would match any request of a claim.
+
+    `devices` is the `devices` field of the claim.
+    """
+    return any(
+        fits(expressions(cluster, option), controller.attributes, connected=True)
+        for request in requests(devices)
+        for option in options(request)
+    )
+
+
+def wants(cluster: Cluster, program: Program, controller: Controller) -> bool:
+    """Return whether a workload's next pod asks for a controller, once that is connected."""
+    claims = our_claims(cluster, program.model_pod)
+    return any(can_get(cluster, claim.devices, controller) for claim in claims)
+
+
+def find_unmatched_request(
+    cluster: Cluster, devices: Object, suspects: Sequence[Controller] = ()
+) -> Finding | None:
+    """Return a finding for the first request of a claim that matches no controller at all.
+
+    A missing DeviceClass is reported too, and requests for other drivers are skipped. The result is
+    None if nothing is found. `devices` is the `devices` field of the claim. `suspects` are the
+    controllers that the workload uses now, which the advice considers first.
+    """
+    for request in filter(lambda request: may_be_ours(cluster, request), requests(devices)):
+        last = options(request)[-1]  # the last alternative asks for the least
+        if (name := last["deviceClassName"]) not in cluster.classes and not cluster.is_partial:
+            return _without_class(name)
+        if not any(matching(cluster, option) for option in options(request)):
+            return mismatch(cluster, last, suspects, _named_in(cluster, devices))
+    return None
+
+
+def _named_in(cluster: Cluster, devices: Object) -> list[Controller]:
+    """Return the controllers that the requests of a claim select by their name or address."""
+    return [
+        controller
+        for request in requests(devices)
+        for option in options(request)
+        if any(compared_with(word, expressions(cluster, option)) for word in ("name", "address"))
+        for controller in matching(cluster, option)
+    ]
+
+
+def _without_class(name: str) -> Finding:
+    sample = f"kubectl apply -f deploy/samples/{name}"
+    command = sample if name == DEVICE_CLASS else "kubectl get deviceclasses"
+    return Finding("problem", f"There is no DeviceClass {name}.", command)
+
+
+def untolerated(controller: Controller, option: Object) -> list[Object]:
+    """Return the taints of a controller that one alternative of a request does not tolerate."""
+
+    def tolerates(toleration: Object, taint: Object) -> bool:
+        is_same_value = toleration.get("value", "") == taint.get("value", "")
+        applies = all(
+            toleration.get(field) in (None, "", taint[field]) for field in ("key", "effect")
+        )
+        return applies and (is_same_value or toleration.get("operator") == "Exists")
+
+    tolerations = option.get("tolerations", ())
+    return [
+        taint
+        for taint in controller.taints
+        if taint["effect"] != "None"
+        and not any(tolerates(toleration, taint) for toleration in tolerations)
+    ]
+
+
+def shortage(
+    cluster: Cluster, workload: Workload, devices: Object, ending: Collection[str] = ()
+) -> Finding | None:
+    """Return a finding that explains why a claim cannot be allocated, or None if no cause is found.
+
+    `devices` is the `devices` field of the claim. `ending` lists claims, as namespace/name, that
+    are about to be released. Their controllers count as free.
+    """
+    for request in filter(lambda request: may_be_ours(cluster, request), requests(devices)):
+        found = [_shortage(cluster, workload, option, ending) for option in options(request)]
+        if found and all(found):
+            return found[-1]  # the last alternative asks for the least
+    return None
+
+
+def may_be_ours(cluster: Cluster, request: Object) -> bool:
+    """Return whether a request is for this driver's devices, or names an unknown DeviceClass.
+
+    A claim can also request the devices of other drivers.
+    """
+    is_known = all(option["deviceClassName"] in cluster.classes for option in options(request))
+    return not is_known or cluster.is_ours({"requests": [request]})
+
+
+def _shortage(
+    cluster: Cluster, workload: Workload, option: Object, ending: Collection[str]
+) -> Finding | None:
+    """Return why one alternative of a request cannot get enough controllers, or None if it can."""
+    if (name := option["deviceClassName"]) not in cluster.classes:
+        return _without_class(name)
+    if not (candidates := matching(cluster, option)):
+        return mismatch(cluster, option)
+    obstacles = {
+        controller.name: _obstacle(cluster, workload, controller, option, ending)
+        for controller in candidates
+    }
+    free = Counter(controller.node for controller in candidates if not obstacles[controller.name])
+    most = max(free.values(), default=0)
+    first = next(filter(None, obstacles.values()), None)
+    if option.get("allocationMode") == "All":
+        return first
+    if most >= (needed := option.get("count", 1)):
+        return None
+    too_few = ""
+    if needed > 1:
+        too_few = f"It needs {needed} controllers on one node, and can get {most}. "
+    if first is not None:
+        return Finding("problem", too_few + first.text, first.command)
+    return Finding("problem", f"{too_few}Pair another one:", "kubectl bluetooth pair")
+
+
+def _obstacle(
+    cluster: Cluster,
+    workload: Workload,
+    controller: Controller,
+    option: Object,
+    ending: Collection[str],
+) -> Finding | None:
+    """Return a finding if a request cannot get a controller because it is in use or tainted."""
+    if controller.claim and controller.claim not in ending and not option.get("adminAccess"):
+        return _in_use(cluster, workload, controller)
+    if not (taints := untolerated(controller, option)):
+        return None
+    if fault := cluster.fault_of(controller):
+        return fault
+    if rule := next((taint["rule"] for taint in taints if "rule" in taint), ""):
+        text = f"The DeviceTaintRule {rule} keeps {controller} from new pods, until it is deleted."
+        return Finding("problem", text, f"kubectl describe devicetaintrule {rule}")
+    is_expired = any(taint.get("value") == "toleration-expired" for taint in taints)
+    why = f"the claim does not tolerate {taints[0]['key']}"
+    why = "a claim's tolerationSeconds have run out" if is_expired else why
+    if taints[0]["key"].startswith(GROUP) and not controller.is_on:
+        return Finding("problem", f"{controller} is off, and {why}. Press a button on it.")
+    return Finding(
+        "problem", f"{controller} is tainted, and {why}.", "kubectl describe resourceslices"
+    )
+
+
+def _in_use(cluster: Cluster, workload: Workload, controller: Controller) -> Finding:
+    """Return a finding that says who is using a controller, and what the user can do about it."""
+    pods = cluster.users(controller.claim)
+    if not pods:
+        names = ", ".join(cluster.paired(controller.name).users) or f"claim {controller.claim}"
+        return Finding("problem", f"{controller} is in use by {names}.", "kubectl bluetooth list")
+    holder = Workload.of(pods[0])
+    pod = pods[0]["metadata"]
+    if "deletionTimestamp" in pod:
+        return Finding("warning", f"{controller} is in use until pod {pod['name']} has ended.")
+    spec = cluster.workloads.get(holder, {}).get("spec", {})
+    is_deployment = holder.kind == "deployment"
+    if holder == workload and is_deployment and spec.get("replicas") == 1 and is_rolling(spec):
+        text = f"Its old pod has {controller}, and a rolling update waits for the new one."
+        return Finding("problem", text, f"kubectl patch {workload.arguments} {RECREATE}")
+    if holder == workload and spec.get("replicas", 1) > 1:
+        served = {
+            user["metadata"]["uid"]
+            for other in cluster.controllers
+            for user in cluster.users(other.claim)
+            if Workload.of(user) == workload
+        }
+        return too_many_replicas(workload, spec["replicas"], len(served))
+    if holder == workload:
+        text = f"Its pod {pod['name']} has {controller} in the claim {controller.claim}."
+        return Finding("problem", text, f"kubectl describe {workload.arguments}")
+    text = f"{controller} is in use by {holder}. Pair another controller, or stop that workload."
+    return Finding("problem", text)
+
+
+def too_many_replicas(workload: Workload, replicas: int, possible: int) -> Finding:
+    """Return the problem that only `possible` replicas of a workload can get controllers."""
+    text = (
+        f"It has {replicas} replicas, and each needs controllers of its own. There are only enough"
+        f" for {possible}, so reduce the replicas:"
+    )
+    return Finding("problem", text, f"kubectl scale {workload.arguments} --replicas={possible}")
+
+
+def is_rolling(spec: Object) -> bool:
+    """Return whether a Deployment with this spec starts a new pod before it ends the old pod."""
+    strategy = spec.get("strategy", {})
+    surge = strategy.get("rollingUpdate", {}).get("maxSurge")
+    return strategy.get("type") != "Recreate" and surge not in (0, "0", "0%")

@@ -1,0 +1,245 @@
+"""Turns a forecast into the steps that let a workload play. The steps are data, and not calls.
+
+The plugin carries them out with kubectl, and the web page with its own client.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass, replace
+
+from ..cluster import Cluster, Workload
+from ..managers import manager_of
+from ..programs import Program
+from .forecast import Forecast, Outcome
+
+_AT_START = "because a pod gets its controllers when it starts"
+_WAITS = "which waits for a controller"
+
+
+@dataclass(frozen=True)
+class Stop:
+    """Scale a workload, which has `replicas` now, to zero."""
+
+    workload: Workload
+    replicas: int
+    why: str
+
+    def __str__(self) -> str:
+        return f"Stop {self.workload}, {self.why}"
+
+
+@dataclass(frozen=True)
+class Wait:
+    """Wait until the `stopped` workloads have ended, and these devices have been released."""
+
+    stopped: Collection[Workload]
+    devices: Collection[str] = ()
+
+    def __str__(self) -> str:
+        return "Wait until the controllers are free"
+
+
+@dataclass(frozen=True)
+class Start:
+    """Scale a workload up to `replicas`. It had `earlier` replicas, if that number is higher."""
+
+    workload: Workload
+    replicas: int
+    earlier: int = 0
+
+    def __str__(self) -> str:
+        if self.earlier <= self.replicas:
+            return f"Start {self.workload}"
+        return (
+            f"Start {self.workload} with {self.replicas} of its {self.earlier} replicas, because"
+            " there are too few controllers"
+        )
+
+
+@dataclass(frozen=True)
+class Restart:
+    """Replace the pods of a workload, as `kubectl rollout restart` does."""
+
+    workload: Workload
+
+    def __str__(self) -> str:
+        return f"Restart {self.workload}, {_AT_START}"
+
+
+Move = Stop | Wait | Start | Restart
+
+
+@dataclass(frozen=True)
+class Turn:
+    """The steps that give a workload its controllers."""
+
+    workload: Workload
+    moves: Sequence[Move]
+    outcome: Outcome
+    # The waiting workloads that would take the controllers, and that cannot be stopped.
+    unstoppable: Sequence[Workload] = ()
+
+    @property
+    def stopped_others(self) -> list[Workload]:
+        """The other workloads that the steps stop."""
+        stopped = (move.workload for move in self.moves if isinstance(move, Stop))
+        return [workload for workload in stopped if workload != self.workload]
+
+    @property
+    def scaled(self) -> list[Workload]:
+        """The workloads whose number of replicas the steps change."""
+        moves = (move for move in self.moves if isinstance(move, Stop | Start))
+        return list(dict.fromkeys(move.workload for move in moves))
+
+    @property
+    def ends_a_program(self) -> bool:
+        """Whether the steps end pods, so that the user has to agree."""
+        return any(isinstance(move, Stop | Restart) for move in self.moves)
+
+
+def to_play(cluster: Cluster, found: Forecast, *, may_patch: bool = True) -> Turn:
+    """Return the steps that give a workload its best controllers, whoever has them now.
+
+    Without `may_patch`, the workload is restarted by changing its replicas.
+    """
+    restarts = bool(found.best.holders or found.gains)
+    return _turn(cluster, found, found.best, restarts=restarts, may_patch=may_patch)
+
+
+def to_restart(cluster: Cluster, found: Forecast, *, may_patch: bool = True) -> Turn:
+    """Return the steps that restart a workload, and keep waiting workloads from its controllers."""
+    return _turn(cluster, found, found.alone, restarts=True, may_patch=may_patch)
+
+
+def to_stop_rivals(cluster: Cluster, found: Forecast) -> Turn:
+    """Return the steps that stop the waiting workloads, before something else replaces the pods."""
+    workload = found.program.workload
+    if not found.has:
+        return Turn(workload, [], found.alone)  # its pods release nothing that a rival could take
+    turn = _turn(cluster, found, found.alone, restarts=False, may_patch=True)
+    unstoppable = [rival for rival in found.alone.rivals if not cluster.can_stop(rival)]
+    return replace(turn, unstoppable=unstoppable)
+
+
+def to_go_back(turn: Turn) -> list[Move]:
+    """Return the steps that stop a workload again, and start the workloads that it has replaced."""
+    stops = (move for move in turn.moves if isinstance(move, Stop))
+    starts = [
+        Start(stop.workload, stop.replicas)
+        for stop in stops
+        if stop.workload in turn.outcome.holders
+    ]
+    if not starts:
+        return []
+    own = next(move for move in turn.moves if isinstance(move, Start))
+    devices = [controller.name for controller in turn.outcome.controllers]
+    stop = Stop(turn.workload, own.replicas, "which has not started")
+    return [stop, Wait([turn.workload], devices), *starts]
+
+
+def _turn(
+    cluster: Cluster, found: Forecast, outcome: Outcome, *, restarts: bool, may_patch: bool
+) -> Turn:
+    program = found.program
+    workload = program.workload
+    restarts = restarts and program.replicas > 0
+    # The waiting workloads stop first, because they would take a controller that becomes free.
+    stopped = {rival: _WAITS for rival in outcome.rivals if cluster.can_stop(rival)}
+    if restarts and (outcome.holders or not (may_patch and _is_released_by_restart(program))):
+        stopped[workload] = _AT_START if found.has else _WAITS
+    for holder, share in outcome.holders.items():
+        stopped[holder] = f"which has {', '.join(map(str, share))}"
+    moves: list[Move] = [
+        Stop(other, cluster.workloads[other]["spec"]["replicas"], why)
+        for other, why in stopped.items()
+    ]
+    starts = workload in stopped or not program.replicas
+    wait = Wait(list(stopped), [controller.name for controller in outcome.controllers])
+    if starts and not program.replicas:
+        wait = replace(wait, stopped=[*stopped, workload])  # its last pod may still be ending
+    if stopped or ((starts or restarts) and any(still_busy(cluster, wait))):
+        moves.append(wait)
+    if starts:
+        wanted = program.replicas_when_started
+        possible = outcome.replicas if outcome.replicas and not found.doubt else wanted
+        moves.append(Start(workload, program.replicas or possible, wanted))
+    elif restarts:
+        moves.append(Restart(workload))
+    releases = bool(outcome.holders) or (restarts and bool(found.has))
+    unstoppable = [rival for rival in outcome.rivals if releases and rival not in stopped]
+    return Turn(workload, moves, outcome, unstoppable)
+
+
+def _is_released_by_restart(program: Program) -> bool:
+    """Return whether `kubectl rollout restart` frees the controllers before the next pod starts.
+
+    A claim without a template keeps its devices for as long as any pod uses it.
+    """
+    entries = program.model_pod["spec"].get("resourceClaims", ())
+    return program.can_restart and all("resourceClaimName" not in entry for entry in entries)
+
+
+def still_busy(cluster: Cluster, wait: Wait) -> Iterator[str]:
+    """Yield the reasons, without a full stop, why a `Wait` is not over.
+
+    Kubernetes releases a claim shortly after its pod has ended. A pod that is scheduled in between
+    would get only the controllers that are free already.
+    """
+    for key, pod in cluster.pods.items():
+        has_ended = pod.get("status", {}).get("phase") in ("Succeeded", "Failed")
+        if Workload.of(pod) in wait.stopped and not has_ended:
+            yield f"The pod {key} has not ended"
+    for controller in cluster.controllers:
+        if controller.name in wait.devices and cluster.is_being_released(controller):
+            yield f"{controller} is not free"
+    # The page cannot read pods. It knows them as the owners and the users of claims.
+    for workload in wait.stopped if cluster.is_partial else ():
+        if cluster.claims_of_pods(workload):
+            yield f"A pod of {workload} has not ended"
+
+
+def revived(cluster: Cluster, wait: Wait) -> list[Workload]:
+    """Return the stopped workloads that something has started again, so that a wait is in vain."""
+    return [
+        workload
+        for workload in wait.stopped
+        if cluster.workloads.get(workload, {}).get("spec", {}).get("replicas")
+    ]
+
+
+def notes(cluster: Cluster, turn: Turn) -> Iterator[str]:
+    """Yield what the user should know before the steps: other nodes, and tools that undo them."""
+    nodes = list(turn.outcome.by_node)
+    if len(nodes) > 1 and any(isinstance(move, Start | Restart) for move in turn.moves):
+        yield (
+            f"The scheduler can start it on any of these nodes: {', '.join(nodes)}. A nodeSelector"
+            " keeps it on one node."
+        )
+    yield from notes_on_tools(cluster, turn.scaled)
+
+
+def notes_on_tools(cluster: Cluster, scaled: Sequence[Workload]) -> Iterator[str]:
+    """Yield one sentence for each tool that can undo a change to the replicas of some workloads."""
+    by_tool: dict[str, list[str]] = {}
+    for workload in scaled:
+        if manager := manager_of(cluster.workloads[workload]):
+            by_tool.setdefault(manager.name, []).append(str(workload))
+    for tool, names in by_tool.items():
+        yield (
+            f"Leave replicas out of the manifest or the values of {' and '.join(names)}. Otherwise"
+            f" {tool} undoes the switch."
+        )
+
+
+def advice(cluster: Cluster, found: Forecast, *, is_for_sleep: bool = False) -> str:
+    """Return the command that restarts a workload without losing a controller; empty if none does.
+
+    `is_for_sleep` says that the user cannot play with the controllers that are on.
+    """
+    workload = found.program.workload
+    if not cluster.can_stop(workload):
+        return workload.restart
+    turn = to_restart(cluster, found)
+    is_plain = turn.moves == [Restart(workload)] and not turn.unstoppable
+    return workload.restart if is_plain and not is_for_sleep else workload.switch

@@ -1,0 +1,305 @@
+"""Groups the objects of a cluster into programs, and finds their claims and controllers.
+
+A "program" is a workload, such as the Deployment of a game, together with its pods and with the
+ResourceClaimTemplates that `kubectl bluetooth use` has created for it.
+"""
+
+from __future__ import annotations
+
+import json
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from .cluster import (
+    CONTAINER_ANNOTATION,
+    Cluster,
+    Controller,
+    Workload,
+    annotations_of,
+    claims_of,
+    devices_of,
+    is_live,
+    options,
+    requests,
+    results,
+)
+from .objects import GROUP, Object
+from .pod_containers import containers_of, in_their_lists, running_containers
+from .workloads import CLAIM_ANNOTATION, LABEL, OWN_CLAIM
+
+DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"
+# An annotation on each template that `use` creates. The template with the highest revision is the
+# template that `use` gave to the workload last.
+REVISION = f"{GROUP}/revision"
+# The annotation in which a stopped workload records how many replicas it had, if more than one.
+REPLICAS = f"{GROUP}/replicas"
+
+
+@dataclass(frozen=True)
+class PodClaim:
+    """An entry of a pod's resourceClaims that requests devices of this driver."""
+
+    entry: Object
+    # The `devices` field of the ResourceClaim, or of its template while there is no claim.
+    devices: Object
+    # The ResourceClaim, or None until it exists.
+    claim: Object | None = None
+    # The controllers that are allocated to the claim and that a ResourceSlice still lists.
+    held: Sequence[Controller] = ()
+
+    @property
+    def name(self) -> str:
+        """The name by which the containers refer to the claim."""
+        return str(self.entry["name"])
+
+    @property
+    def is_allocated(self) -> bool:
+        """Whether the scheduler has given devices to the claim."""
+        return bool(results(self.claim or {}))
+
+    @property
+    def has_lost_controller(self) -> bool:
+        """Whether a device that is allocated to the claim is no longer in any ResourceSlice."""
+        return len({result["device"] for result in results(self.claim or {})}) > len(self.held)
+
+
+@dataclass(frozen=True)
+class Program:
+    """A workload, such as a Deployment, together with its pods and its ResourceClaimTemplates.
+
+    This is the unit that is examined to find out whether it has received its Bluetooth controllers.
+    """
+
+    workload: Workload
+    # The Kubernetes object of the workload. None for a single pod, a Job, or an object that the
+    # user may not read.
+    item: Object | None = None
+    # The pods that are running or about to run.
+    pods: Sequence[Object] = ()
+    # The ResourceClaimTemplates that `use` has created for the workload, the latest choice first.
+    templates: Sequence[Object] = ()
+
+    @property
+    def next_pod(self) -> Object | None:
+        """The pod that the workload would create now, without a status, or None if it is unknown.
+
+        If an annotation of the pod names a ResourceClaimTemplate, the pod includes the claim that
+        the admission policy claim-by-annotation would add. If only a ResourceClaimTemplate of the
+        workload is known, the result is a minimal pod with a claim from that template.
+        """
+        if self.item is not None:
+            pod = self.item["spec"]["template"]
+        elif self.templates and not self.pods:
+            annotations = {CLAIM_ANNOTATION: self.templates[0]["metadata"]["name"]}
+            pod = {"metadata": {"annotations": annotations}, "spec": {"containers": [{"name": ""}]}}
+        else:
+            return None
+        metadata = {**pod.get("metadata", {}), "namespace": self.workload.namespace}
+        return {"metadata": metadata, "spec": _with_annotated_claim(pod)}
+
+    @property
+    def model_pod(self) -> Object:
+        """The pod that the workload would create now, or else an existing pod, or an empty pod."""
+        empty = {"metadata": {"namespace": self.workload.namespace}, "spec": {}}
+        return self.next_pod or next(iter(self.pods), empty)
+
+    @property
+    def replicas(self) -> int:
+        """The number of pods that a Deployment or a StatefulSet should have; otherwise 0."""
+        return int(self.item["spec"].get("replicas", 0)) if self.item is not None else 0
+
+    @property
+    def replicas_when_started(self) -> int:
+        """The number of replicas, or for a stopped workload the number that it had before."""
+        text = annotations_of(self.item or {}).get(REPLICAS, "")
+        recorded = int(text) if text.isdecimal() and len(text) < 4 else 0
+        return self.replicas or recorded or 1
+
+    @property
+    def can_restart(self) -> bool:
+        """Whether `kubectl rollout restart` would stop the workload's pod, and then start another.
+
+        That requires a Deployment or StatefulSet that has replicas and is not paused. A Deployment
+        must not use rolling updates, and a StatefulSet must not use the strategy OnDelete.
+        """
+        if self.item is None or not self.replicas:
+            return False
+        spec = self.item["spec"]
+        is_rolling = spec.get("strategy", {}).get("type") == "RollingUpdate"
+        is_manual = spec.get("updateStrategy", {}).get("type") == "OnDelete"
+        return not (spec.get("paused") or is_rolling or is_manual)
+
+    @property
+    def all_pods(self) -> list[Object]:
+        """The workload's running or starting pods, then the pod it would create next, if known."""
+        return [*self.pods, *filter(None, [self.next_pod])]
+
+    @property
+    def stated_container(self) -> str:
+        """The container that the user has named with `kubectl bluetooth use --container`, or empty.
+
+        That container is meant to get the workload's controllers.
+        """
+        marks = annotations_of(self.templates[0]) if self.templates else {}
+        name = marks.get(CONTAINER_ANNOTATION, "")
+        if self.item is None:
+            return name
+        # A new version of a chart can have renamed the container.
+        return name if any(found["name"] == name for found in containers_of(self.item)) else ""
+
+
+def programs(cluster: Cluster) -> list[Program]:
+    """Group a cluster's pods and claim templates by workload, and return one Program for each.
+
+    Workloads that use no controller are included. Pods that have ended or are being deleted are
+    left out.
+    """
+    pods: dict[Workload, list[Object]] = defaultdict(list)
+    for pod in filter(is_live, cluster.pods.values()):
+        pods[Workload.of(pod)].append(pod)
+    templates: dict[tuple[str, str], list[Object]] = defaultdict(list)
+    for template in sorted(cluster.templates.values(), key=_age, reverse=True):
+        metadata = template["metadata"]
+        if label := metadata.get("labels", {}).get(LABEL):
+            templates[metadata["namespace"], label].append(template)
+    workloads = {*cluster.workloads, *pods}
+    if cluster.is_partial:
+        workloads |= {Workload.of_template(own[0]) for own in templates.values()}
+    return [
+        Program(
+            workload,
+            cluster.workloads.get(workload),
+            pods[workload],
+            templates[workload.namespace, workload.label],
+        )
+        for workload in sorted(workloads)
+    ]
+
+
+def program_of(cluster: Cluster, workload: Workload) -> Program:
+    """Collect the Kubernetes object, the pods and the claim templates of one workload.
+
+    The result contains none of these if the workload and its pods were deleted.
+    """
+    found = (program for program in programs(cluster) if program.workload == workload)
+    return next(found, Program(workload))
+
+
+def revision_of(template: Object) -> int:
+    """Return the revision number that `kubectl bluetooth use` has recorded on a claim template.
+
+    Among the templates of a workload, the highest number marks the user's latest choice. A missing
+    or invalid number counts as 0. The templates of release 0.3.0 carry no number.
+    """
+    text = annotations_of(template).get(REVISION, "")
+    return int(text) if text.isdecimal() and len(text) < 10 else 0
+
+
+def _age(template: Object) -> tuple[int, str]:
+    """Return the key that sorts claim templates from oldest to newest: revision, creation time."""
+    return revision_of(template), template["metadata"].get("creationTimestamp", "")
+
+
+def _with_annotated_claim(pod: Object) -> Object:
+    """Return a pod's spec with a claim added from the template that the pod's annotation names.
+
+    The annotation is bluetooth.liken.sh/claim. This imitates the admission policy in
+    deploy/components/claim-by-annotation. The spec is unchanged if the pod lacks the annotation or
+    already lists the claim.
+    """
+    spec: Object = pod["spec"]
+    annotations = annotations_of(pod)
+    entries = spec.get("resourceClaims", [])
+    template = annotations.get(CLAIM_ANNOTATION)
+    if not template or any(entry["name"] == OWN_CLAIM for entry in entries):
+        return spec
+    names = [container["name"] for container in spec["containers"]]
+    named = [found["name"] for found in running_containers(spec)]
+    if annotations.get(CONTAINER_ANNOTATION) in named:
+        chosen = annotations[CONTAINER_ANNOTATION]
+    else:
+        default = annotations.get(DEFAULT_CONTAINER, "")
+        chosen = default if default in names else names[0]
+    containers = []
+    for container in (*spec["containers"], *spec.get("initContainers", ())):
+        claims = [*container.get("resources", {}).get("claims", ()), {"name": OWN_CLAIM}]
+        resources = {**container.get("resources", {}), "claims": claims}
+        is_chosen = container["name"] == chosen
+        containers.append({**container, "resources": resources} if is_chosen else container)
+    entry = {"name": OWN_CLAIM, "resourceClaimTemplateName": template}
+    return {**spec, **in_their_lists(spec, containers), "resourceClaims": [*entries, entry]}
+
+
+def our_claims(cluster: Cluster, pod: Object) -> Iterator[PodClaim]:
+    """Yield the claims of a pod that ask for devices of this driver."""
+    for entry, key in claims_of(pod):
+        claim = cluster.claims.get(key)
+        template = f"{pod['metadata']['namespace']}/{entry.get('resourceClaimTemplateName')}"
+        source = claim or cluster.templates.get(template)
+        if claim is not None and "allocation" in claim.get("status", {}):
+            if names := {result["device"] for result in results(claim)}:
+                held = [
+                    controller for controller in cluster.controllers if controller.name in names
+                ]
+                yield PodClaim(entry, devices_of(claim), claim, held)
+        elif source is not None and cluster.is_ours(devices_of(source)):
+            yield PodClaim(entry, devices_of(source), claim)
+
+
+def allocated_to(cluster: Cluster, program: Program) -> list[Controller]:
+    """Return the Bluetooth devices that the scheduler has allocated to the pods of a workload.
+
+    If `cluster` lacks pods and claims, as in the web page, the pod names in the status of the
+    Peripherals decide.
+    """
+    if cluster.is_partial:
+        return [
+            controller
+            for controller in cluster.controllers
+            if any(map(program.workload.has_pod, cluster.paired(controller.name).pods))
+        ]
+    claims = (claim for pod in program.pods for claim in our_claims(cluster, pod))
+    return list(
+        {controller.name: controller for claim in claims for controller in claim.held}.values()
+    )
+
+
+def containers_with(pod: Object, claim: str) -> list[Object]:
+    """Return the containers of a pod that list the named claim in their `resources.claims`.
+
+    An init container counts only if it is a sidecar, which keeps running.
+    """
+    return [
+        container
+        for container in running_containers(pod["spec"])
+        if any(entry["name"] == claim for entry in container.get("resources", {}).get("claims", ()))
+    ]
+
+
+def class_specs(cluster: Cluster, devices: Object) -> list[Object]:
+    """Return the specs of the DeviceClasses that the `devices` field of a claim names."""
+    names = (
+        option["deviceClassName"] for request in requests(devices) for option in options(request)
+    )
+    return [cluster.classes.get(name, {}).get("spec", {}) for name in dict.fromkeys(names)]
+
+
+def has_discovery(cluster: Cluster, devices: Object, word: str) -> bool:
+    """Return whether the parameter `discovery` of a claim or of its DeviceClasses lists a word.
+
+    `devices` is the `devices` field of the claim.
+    """
+    owners = (devices, *class_specs(cluster, devices))
+    blocks = (block.get("opaque", {}) for owner in owners for block in owner.get("config", ()))
+    return any(word in json.dumps(block.get("parameters", {}).get("discovery")) for block in blocks)
+
+
+def is_for_media_bus(cluster: Cluster, claim: PodClaim) -> bool:
+    """Return whether a claim is for Bluetooth audio, through the media bus of a radio.
+
+    Unlike a claim for a controller, such a claim provides no device files.
+    """
+    if claim.held:
+        return all(controller.is_media_bus for controller in claim.held)
+    return "mediaBus" in json.dumps([claim.devices, class_specs(cluster, claim.devices)])

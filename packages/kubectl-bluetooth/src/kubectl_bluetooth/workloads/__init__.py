@@ -1,1 +1,0 @@
-"""The commands `use` and `claim --preset`, which give controllers to a workload."""

@@ -70,7 +70,18 @@ async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
 
     failures = {}
     # The commands for workloads need such workloads: tests/deploy/test_workload_diagnosis.py runs them.
-    without = ("workloads", "rollout", "diagnosis", "leftover_device_files")
+    without = (
+        "use",
+        "switch",
+        "workload_lookup",
+        "rollout",
+        "turns",
+        "leftover_device_files",
+        "diagnosis",
+        "forecast",
+        "claims",
+        "model",
+    )
     for command in sorted(suggested_commands(values, without), key=disturbs):
         plain = command.removeprefix("sudo ")
         if reasons := [why for start, why in NOT_RUN.items() if plain.startswith(start)]:

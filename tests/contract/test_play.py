@@ -128,3 +128,4 @@ async def test_from_the_film_to_the_game_and_back(
     await taps_until(game, red, r'BUTTON \[ 0 \] on "DualSense.*" pressed')
     await game.plugin("unpair", friend.address)
     await game.helm("uninstall", "kodi")
+    await game.kubectl("delete", "roles,rolebindings", "--all")

@@ -20,7 +20,7 @@ from bluetooth_operator.kinds.lease import lease_manifest
 from bluetooth_operator.kinds.ledger import digests, receipt
 from kubectl_bluetooth.cluster import stored_keys
 from kubectl_bluetooth.commands.keys import backup
-from kubectl_bluetooth.commands.keys.restore_plan import Restore, Step
+from kubectl_bluetooth.commands.keys.restore_plan import Restore, Write
 
 from ..values import NAMESPACE, NODE, NODE_REFERENCE, NOW, PAD, RADIO, api_objects
 from .files import write_json
@@ -47,7 +47,7 @@ def write(folder: Path) -> None:
     (folder / "backup-keys.json").chmod(0o644)
     saved = stored_keys.Objects(peripherals={PAD.dashes: stored_keys.portable(blocked)})
     (step,) = Restore(saved, stored_keys.Objects(), has_crds=False).plan()
-    assert isinstance(step, Step)
+    assert isinstance(step, Write)
     write_json(folder, "secret-spec", step.body)
     found_bonds(folder, [(RADIO, PAD)])
 

@@ -11,7 +11,8 @@ import argparse
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 
-from .__main__ import DISCOVERY, parser
+from .arguments import parser
+from .arguments.workloads import DISCOVERY
 from .cluster.kubectl import Kubectl, KubectlError
 from .model.objects import ADAPTERS, PERIPHERALS
 

@@ -124,7 +124,7 @@ def test_backup_warns_of_a_file_that_git_could_commit(
     secret = {"kind": "Secret", "metadata": {"name": "bluetooth-bond-a0-ab-51-33-b7-12"}}
     monkeypatch.setattr(backup, "operator_namespace", lambda _: "")
     for name in ("served_kinds", "read"):
-        monkeypatch.setattr(backup.stored, name, lambda *_: "")
+        monkeypatch.setattr(backup.stored_keys, name, lambda *_: "")
     monkeypatch.setattr(backup, "contents", lambda _: [secret])
     backup.backup(RecordedKubectl({}), terminal, str(tmp_path / "pads.json"), force=False)
     assert ("inside a git repository" in capsys.readouterr().err) is is_in_a_clone

@@ -170,7 +170,7 @@ def test_an_unreachable_cluster_is_no_missing_device(terminal: Terminal) -> None
 
 def test_the_options_of_claim_become_its_parameters() -> None:
     words = "claim pad --discovery names,udev --discovery udev --rumble --player 2 --color FF0040"
-    more = __main__._parameters(__main__.parser().parse_args(words.split()))
+    more = __main__.parameters(__main__.parser().parse_args(words.split()))
     text = to_text(claim(Peripheral.parse(changed(inputs=())), more=more))
     (config,) = yaml.safe_load(text)["spec"]["devices"]["config"]
     assert config["opaque"]["parameters"] == {
@@ -216,5 +216,5 @@ def test_a_nameless_device_is_not_called_by_its_address_but_its_claim_is():
 
 def test_no_wake_press_becomes_a_parameter():
     options = __main__.parser().parse_args(["claim", PAD, "--no-wake-press"])
-    made = claim(Peripheral.parse(READY), more=__main__._parameters(options))
+    made = claim(Peripheral.parse(READY), more=__main__.parameters(options))
     assert made["spec"]["devices"]["config"][0]["opaque"]["parameters"]["wakePress"] is False

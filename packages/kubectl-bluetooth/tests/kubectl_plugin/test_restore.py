@@ -10,7 +10,7 @@ from kubectl_bluetooth.cluster.stored_keys import FIRST_PAIRED as FIRST
 from kubectl_bluetooth.commands.keys import backup, backup_files
 from kubectl_bluetooth.commands.keys.backup import contents
 from kubectl_bluetooth.commands.keys.key_comparison import has_same_key
-from kubectl_bluetooth.commands.keys.restore_plan import Restore, Step
+from kubectl_bluetooth.commands.keys.restore_plan import Restore, Write
 from kubectl_bluetooth.problem import Problem
 
 RADIO, PAD, KEY = "04-4a-69-66-92-27", "a0-ab-51-33-b7-12", "[LinkKey]\nKey=11\n"
@@ -56,7 +56,7 @@ PLANS = {
 @pytest.mark.parametrize(("saved", "present", "lines"), PLANS.values(), ids=PLANS)
 def test_the_plan_of_a_restore(saved, present, lines):
     plan = Restore(objects(*saved), objects(*present)).plan()
-    texts = [it.text if isinstance(it, Step) else it for it in plan]
+    texts = [it.text if isinstance(it, Write) else it for it in plan]
     assert [text[: len(line)] for text, line in zip(texts, lines, strict=True)] == lines
 
 

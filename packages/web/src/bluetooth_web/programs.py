@@ -28,7 +28,7 @@ from kubectl_bluetooth.model import programs as shared
 from kubectl_bluetooth.model.claims.selection import Selection
 from kubectl_bluetooth.model.cluster import Cluster as Objects
 from kubectl_bluetooth.model.cluster import Workload, annotations_of
-from kubectl_bluetooth.model.diagnosis.checks import Diagnosis, Step, diagnose
+from kubectl_bluetooth.model.diagnosis.checks import Diagnosis, Stage, diagnose
 from kubectl_bluetooth.model.diagnosis.rename_warning import broken_by_rename
 from kubectl_bluetooth.model.forecast.shortage import wants
 from kubectl_bluetooth.model.managers import owner_of
@@ -53,12 +53,12 @@ _SET_UP = (
 # The notice that the page shows for the first failing step of a diagnosis. The text of the
 # diagnosis itself is written for administrators.
 _NOTICES = {
-    Step.REQUEST: _SET_UP,
-    Step.MATCH: "{name} cannot get a controller. It asks for {selection}.",
-    Step.CONTAINER: _SET_UP,
-    Step.DEVICE_FILES: _SET_UP,
-    Step.RUNNING: "{name} is starting, or has failed. If this lasts, ask the administrator.",
-    Step.NEXT_START: "{name} will not find it at its next start. It asks for {selection}.",
+    Stage.REQUEST: _SET_UP,
+    Stage.MATCH: "{name} cannot get a controller. It asks for {selection}.",
+    Stage.CONTAINER: _SET_UP,
+    Stage.DEVICE_FILES: _SET_UP,
+    Stage.RUNNING: "{name} is starting, or has failed. If this lasts, ask the administrator.",
+    Stage.NEXT_START: "{name} will not find it at its next start. It asks for {selection}.",
 }
 _log = logging.getLogger(__name__)
 
@@ -114,12 +114,12 @@ class Program:
         return diagnose(self.objects, self.known)
 
     @property
-    def failed_step(self) -> Step | None:
+    def failed_step(self) -> Stage | None:
         """The first unmet condition for the workload to receive its controllers, or None.
 
         Examples are that a controller matches the workload's claim, and that its container runs.
         """
-        return self._diagnosis.step if self._diagnosis else Step.REQUEST
+        return self._diagnosis.step if self._diagnosis else Stage.REQUEST
 
     @property
     def is_ready(self) -> bool:
@@ -131,7 +131,7 @@ class Program:
     @property
     def is_starting(self) -> bool:
         """Whether the workload's pod is not ready yet, although nothing is known to be wrong."""
-        return self.failed_step is Step.RUNNING
+        return self.failed_step is Stage.RUNNING
 
     @property
     def notice(self) -> str:
@@ -146,7 +146,7 @@ class Program:
         is free and the workload's claim matches nothing, because the claim may still select the
         controller's old name.
         """
-        return self.has(controller) or (controller.is_free and self.failed_step is Step.MATCH)
+        return self.has(controller) or (controller.is_free and self.failed_step is Stage.MATCH)
 
     def could_use(self, controller: Controller) -> bool:
         """Return whether the workload has a controller, or has a claim that matches it."""

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 from ..model.cluster import Cluster, Workload, annotations_of, claims_of
-from ..model.diagnosis.checks import Diagnosis, Step, about, diagnose
+from ..model.diagnosis.checks import Diagnosis, Stage, about, diagnose
 from ..model.finding import Finding
 from ..model.programs import containers_with, program_of
 from ..model.workloads import CLAIM_ANNOTATION, OWN_CLAIM
@@ -21,7 +21,7 @@ INTERVAL = 2.0  # seconds
 MUST_RUN_FOR = 5.0  # seconds
 # Waiting cannot solve a problem in these steps. In the earlier steps it can, because a controller
 # may become free.
-_FINAL = (Step.CONTAINER, Step.DEVICE_FILES, Step.RUNNING)
+_FINAL = (Stage.CONTAINER, Stage.DEVICE_FILES, Stage.RUNNING)
 
 
 def follow(
@@ -76,10 +76,10 @@ def progress(now: Cluster, workload: Workload, is_new: Callable[[Object], bool])
     ending = (pod for pod in now.pods.values() if "deletionTimestamp" in pod["metadata"])
     if not new and (program.pods or workload in map(Workload.of, ending)):
         waiting = Finding("warning", "Its old pod is ending.", describe)
-        return Diagnosis(Step.RUNNING, about(workload, waiting))
+        return Diagnosis(Stage.RUNNING, about(workload, waiting))
     deleted = Finding("problem", "It was deleted, or has lost its claim.", describe)
     diagnosis = diagnose(now, replace(program, pods=new))
-    return diagnosis or Diagnosis(Step.RUNNING, about(workload, deleted))
+    return diagnosis or Diagnosis(Stage.RUNNING, about(workload, deleted))
 
 
 def has_template(template: str, container: str, removed: list[str], pod: Object) -> bool:

@@ -31,7 +31,7 @@ _WHAT = {
 
 
 @dataclass(frozen=True)
-class Step:
+class Write:
     """One write to the cluster in the plan of a restore or an import."""
 
     # The description that the user sees.
@@ -57,7 +57,7 @@ class Restore:
     # The word that begins the description of a step that creates a key.
     verb: str = "Restore"
 
-    def plan(self) -> list[Step | str]:
+    def plan(self) -> list[Write | str]:
         """Return the writes that restore the backup to the cluster, in the order in which they run.
 
         Nothing is written yet. The strings among the steps are notes for the user about what is not
@@ -69,7 +69,7 @@ class Restore:
             *self._secrets("spec", "held", "bond"),
         ]
 
-    def _objects(self, kind: str) -> Iterator[Step | str]:
+    def _objects(self, kind: str) -> Iterator[Write | str]:
         """Yield the steps and notes that restore all Adapters or all Peripherals of the backup."""
         is_radio = kind == "Adapter"
         saved, present = (
@@ -86,13 +86,13 @@ class Restore:
             if self.has_crds:
                 yield from _object(item, present.get(name))
                 if left is not None:
-                    yield Step(f"Delete the waiting settings of {name}", "delete", left)
+                    yield Write(f"Delete the waiting settings of {name}", "delete", left)
             elif left is None or left["data"] != waiting["data"]:
                 text = f"Leave the settings of {name} for the operator, which is not installed yet"
                 text += _listed(item["spec"], ": ")
-                yield Step(text, "patch" if left else "create", waiting)
+                yield Write(text, "patch" if left else "create", waiting)
 
-    def _secrets(self, *roles: str) -> Iterator[Step | str]:
+    def _secrets(self, *roles: str) -> Iterator[Write | str]:
         """Yield the steps and notes that restore the backup's Secrets of these `roles`, in order.
 
         A role says what a Secret stores, such as "bond" or "identity"; see `stored_keys.role`.
@@ -102,7 +102,7 @@ class Restore:
                 if stored_keys.role(name) == role:
                     yield from self._secret(name, secret)
 
-    def _secret(self, name: str, secret: Object) -> Iterator[Step | str]:
+    def _secret(self, name: str, secret: Object) -> Iterator[Write | str]:
         """Yield the steps that restore one Secret of the backup, or a note that says why it is not.
 
         A missing Secret is created. A different key in the cluster is replaced only if the user has
@@ -122,18 +122,18 @@ class Restore:
         if role == "bond" and stored_keys.is_blocked(saved, secret):
             secret = stored_keys.annotated(secret, {BLOCKED: "true"})
             if known is not None and saved is None and not stored_keys.is_blocked(known, None):
-                yield Step(f"Block {address}", "patch", _with_spec(known, {"trusted": False}))
+                yield Write(f"Block {address}", "patch", _with_spec(known, {"trusted": False}))
         elif role == "bond" and stored_keys.is_blocked(known, present):
             # The Secret that is replaced may be the only record of the block.
             secret = stored_keys.annotated(secret, {BLOCKED: "true"})
         if present is None:
-            yield Step(f"{self.verb} {what}", "create", secret)
+            yield Write(f"{self.verb} {what}", "create", secret)
         elif role in ("held", "spec") or has_same_key(secret, present):
             return
         else:
             yield self._other_key(name, secret, present)
 
-    def _other_key(self, name: str, secret: Object, present: Object) -> Step | str:
+    def _other_key(self, name: str, secret: Object, present: Object) -> Write | str:
         """Return the step that replaces a key with the different key of the backup, or a note.
 
         A key works only with the radio that it was made with. So the note does not advise giving up
@@ -151,7 +151,7 @@ class Restore:
             )
         if address in self.replaced:
             text = f"REPLACE {what}, which the cluster then loses.{radios}".removesuffix(".")
-            return Step(text, "replace", secret, present)
+            return Write(text, "replace", secret, present)
         note = f"The cluster keeps its own version of {what}, which differs.{radios}"
         if self._is_on_a_node(present_radio) and not self._is_on_a_node(saved_radio):
             return f"{note} So the device would stop working with the backup's key."
@@ -168,7 +168,7 @@ class Restore:
         return bool(status.get("node")) and "AdapterRemoved" not in reasons
 
 
-def _object(saved: Object, present: Object | None) -> Iterator[Step | str]:
+def _object(saved: Object, present: Object | None) -> Iterator[Write | str]:
     """Yield the step that creates or updates an Adapter or a Peripheral from its backup.
 
     The fields of the saved spec overwrite the present values, except that a blocked device stays
@@ -178,7 +178,7 @@ def _object(saved: Object, present: Object | None) -> Iterator[Step | str]:
     kind = saved["kind"]
     name = saved["metadata"]["name"]
     if present is None:
-        yield Step(f"Create {kind} {name}{_listed(saved['spec'], ' with ')}", "create", saved)
+        yield Write(f"Create {kind} {name}{_listed(saved['spec'], ' with ')}", "create", saved)
         return
     spec = present.get("spec") or {}
     changed = {field: value for field, value in saved["spec"].items() if spec.get(field) != value}
@@ -195,7 +195,7 @@ def _object(saved: Object, present: Object | None) -> Iterator[Step | str]:
     if changed or metadata:
         body = _with_spec(saved, changed)
         body["metadata"] |= metadata
-        yield Step(f"Update {kind} {name}{_listed(changed, ': ')}", "patch", body)
+        yield Write(f"Update {kind} {name}{_listed(changed, ': ')}", "patch", body)
 
 
 def _with_spec(item: Object, spec: Object) -> Object:

@@ -14,7 +14,7 @@ from ...model.objects import ADAPTERS, PERIPHERALS
 from ...problem import OK, UNFINISHED, Problem
 from ...terminal import Terminal
 from .namespace import operator_namespace
-from .restore_plan import Step
+from .restore_plan import Write
 
 _KINDS = {"Adapter": ADAPTERS, "Peripheral": PERIPHERALS, "Secret": "secrets"}
 
@@ -41,7 +41,7 @@ class Target:
     def write(
         self,
         terminal: Terminal,
-        plan: Sequence[Step | str],
+        plan: Sequence[Write | str],
         verb: str,
         *,
         dry_run: bool,
@@ -54,7 +54,7 @@ class Target:
         The operator's namespace is created first if it is missing.
         """
         namespace = self.kubectl.namespace
-        steps = [*self._namespace(), *(entry for entry in plan if isinstance(entry, Step))]
+        steps = [*self._namespace(), *(entry for entry in plan if isinstance(entry, Write))]
         for number, step in enumerate(steps, 1):
             terminal.result(f"{number:2}. {step.text}.")
         for note in (entry for entry in plan if isinstance(entry, str)):
@@ -78,13 +78,13 @@ class Target:
         terminal.say(f"{verb.removesuffix('e')}ed into {namespace}. {then}.")
         return OK
 
-    def _namespace(self) -> list[Step]:
+    def _namespace(self) -> list[Write]:
         """Return the step that creates the operator's namespace, or no step if it exists."""
         name = self.kubectl.namespace
         body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}
         everywhere = self.kubectl.without_namespace()
         exists = everywhere.run("get", "namespace", name, "--ignore-not-found")
-        return [] if exists else [Step(f"Create the namespace {name}", "create", body)]
+        return [] if exists else [Write(f"Create the namespace {name}", "create", body)]
 
 
 def _remedy(error: KubectlError) -> str:
@@ -96,7 +96,7 @@ def _remedy(error: KubectlError) -> str:
     return "Run the command again."
 
 
-def _run(kubectl: Kubectl, step: Step) -> None:
+def _run(kubectl: Kubectl, step: Write) -> None:
     """Create, patch, replace or delete the object of one step of a restore or an import.
 
     If an Adapter or a Peripheral to create exists already, its spec is patched instead. Raises

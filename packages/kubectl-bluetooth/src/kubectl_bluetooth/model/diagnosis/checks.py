@@ -40,7 +40,7 @@ from .input_reader import likely_readers
 from .mount_collisions import Collision
 
 
-class Step(Enum):
+class Stage(Enum):
     """The conditions for a workload to receive its Bluetooth controllers, in the order checked."""
 
     REQUEST = auto()  # the workload asks for controllers, with a claim that exists
@@ -59,7 +59,7 @@ class Diagnosis:
     """The result of checking whether a workload has received its Bluetooth controllers."""
 
     # The first step that fails, or None if all steps are fine.
-    step: Step | None
+    step: Stage | None
     # The message for the user, about either the failure or the success.
     finding: Finding
 
@@ -70,7 +70,7 @@ class Diagnosis:
         This is also true if only its next start would fail, or if a restart would get it better
         controllers.
         """
-        return self.step in (Step.NEXT_START, Step.BEST_CONTROLLERS, None)
+        return self.step in (Stage.NEXT_START, Stage.BEST_CONTROLLERS, None)
 
 
 def diagnose(cluster: Cluster, program: Program) -> Diagnosis | None:
@@ -475,14 +475,14 @@ def _success(cluster: Cluster, program: Program) -> Finding:
     return Finding("ok", f"It has {listed}.{place}")
 
 
-_CHECKS: dict[Step, Callable[[Cluster, Program], Iterator[Finding]]] = {
-    Step.REQUEST: _request,
-    Step.MATCH: _match,
-    Step.ALLOCATION: _allocation,
-    Step.CONTAINER: _container,
-    Step.DEVICE_FILES: _device_files,
-    Step.CREATION: _creation,
-    Step.RUNNING: _running,
-    Step.NEXT_START: _next_start,
-    Step.BEST_CONTROLLERS: _best_controllers,
+_CHECKS: dict[Stage, Callable[[Cluster, Program], Iterator[Finding]]] = {
+    Stage.REQUEST: _request,
+    Stage.MATCH: _match,
+    Stage.ALLOCATION: _allocation,
+    Stage.CONTAINER: _container,
+    Stage.DEVICE_FILES: _device_files,
+    Stage.CREATION: _creation,
+    Stage.RUNNING: _running,
+    Stage.NEXT_START: _next_start,
+    Stage.BEST_CONTROLLERS: _best_controllers,
 }

@@ -35,6 +35,7 @@ NOT_RUN = {
     "kubectl create secret tls ": "the user has to put in the files of a certificate",
     "kubectl logs deployment/": "it needs the web page, which this node does not have",
     "kubectl describe validatingadmissionpolicybinding ": "the same",
+    "{_command(known)}": "it names no real workload; the other tests run `use`",
     "{command}": "it is a parameter, and one of the other commands",
     "kubectl {arguments}": "it is a command from a message of the operator, and one of the others",
     "{found['command']}": "it is one of the commands of the operator's doctor",
@@ -71,16 +72,14 @@ async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
     failures = {}
     # The commands for workloads need such workloads: tests/deploy/test_workload_diagnosis.py runs them.
     without = (
+        "workloads",
         "use",
         "switch",
-        "workload_lookup",
         "rollout",
-        "turns",
-        "leftover_device_files",
         "diagnosis",
         "forecast",
-        "claims",
-        "model",
+        "selector_mismatch",
+        "leftover_device_files",
     )
     for command in sorted(suggested_commands(values, without), key=disturbs):
         plain = command.removeprefix("sudo ")

@@ -30,8 +30,11 @@ pytestmark = [pytest.mark.api, pytest.mark.timeout(1800)]
 @pytest.fixture(scope="module", params=["with taints", "without taints"])
 def api(request, pytestconfig):
     gates = {"DRADeviceTaints": False, "DRADeviceTaintRules": False}
-    if pytestconfig.getoption("kubernetes") == "1.34" and request.param == "with taints":
-        pytest.skip("Kubernetes 1.34 has to run without device taints")
+    if pytestconfig.getoption("kubernetes") == "1.34":
+        if request.param == "with taints":
+            pytest.skip("Kubernetes 1.34 has to run without device taints")
+        # Its taints are off already, and it refuses the gate DRADeviceTaintRules as unknown.
+        gates = {}
     options = {"feature_gates": gates} if request.param == "without taints" else {}
     with controlplane.start(binaries=binaries(pytestconfig), **options) as running:
         running.kubectl(*APPLY, "-f", str(CRDS), timeout=120)

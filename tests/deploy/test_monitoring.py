@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from bluetooth_operator.config import Config
 from bluetooth_operator.metrics.collector import METRICS
 from bluetooth_operator.metrics.exporter import Metrics
 
@@ -93,7 +94,7 @@ CASES = (
 def exported() -> set[str]:
     """Every metric of the operator, as a query names it."""
     names = {name for name, *_ in METRICS}
-    for metric in Metrics().registry.collect():
+    for metric in Metrics(Config.bluetooth, liken=False).registry.collect():
         names |= {f"{metric.name}{suffix}" for suffix in SUFFIXES.get(metric.type, ("",))}
     return names
 

@@ -55,6 +55,13 @@ def test_a_mistake_is_named(tmp_path, settings, message):
     assert (done.returncode, message in done.stdout) == (1, True), done.stdout
 
 
+def test_a_stored_resource_of_a_component_that_is_off_stops_no_installation(tmp_path):
+    stored = 'echo resources.web.limits.memory=128 >"$work/choices"\n'
+    assert run_steps(tmp_path, "", f"{stored}check_resources").returncode == 0
+    refused = run_steps(tmp_path, "", stored.replace("web", "relay") + "check_resources")
+    assert "is less than 1Mi" in refused.stdout
+
+
 PATCHES = {
     "debugLogs=true": [["operator", "--verbose"]],
     "debugLogs=false resources.relay.limits.cpu=": [],

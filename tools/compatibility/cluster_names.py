@@ -84,10 +84,11 @@ def operator_metrics() -> Iterator[Item]:
     The metrics that describe the `World` have no value without a `World`, so they are read from the
     table `METRICS` and not from the registry.
     """
+    from bluetooth_operator.config import Config
     from bluetooth_operator.metrics.collector import METRICS
     from bluetooth_operator.metrics.exporter import Metrics
 
-    yield from _of_registry(Metrics().registry)
+    yield from _of_registry(Metrics(Config.bluetooth, liken=False).registry)
     for name, _, labels, _ in (*METRICS, ("bluetooth_stored_bonds", "", ("state",), None)):
         yield from _metric(name, labels)
 

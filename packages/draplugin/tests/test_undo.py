@@ -226,8 +226,8 @@ async def test_an_unreadable_file_blocks_claims_until_its_pod_ends_and_is_kept(
     assert file.with_name(f"{file.name}.unreadable").read_text() == damaged
 
 
-def on_nodes(field, key, *values):
-    requirement = {"key": key, "operator": "In", "values": list(values)}
+def on_nodes(field, key, *values, operator="In"):
+    requirement = {"key": key, "operator": operator, "values": list(values)}
     return {"nodeSelector": {"nodeSelectorTerms": [{field: [requirement]}]}}
 
 
@@ -238,8 +238,10 @@ def on_nodes(field, key, *values):
         (on_nodes("matchExpressions", "kubernetes.io/hostname", NODE), 0),
         (on_nodes("matchExpressions", "floor", "2"), 1),
         ({}, 1),
+        (on_nodes("matchExpressions", "kubernetes.io/hostname", NODE, "other"), 1),
+        (on_nodes("matchFields", "metadata.name", NODE, operator="NotIn"), 1),
     ],
-    ids=["one node", "one host name", "the nodes with a label", "all nodes"],
+    ids=["one node", "one host name", "a label", "all nodes", "two nodes", "all nodes but one"],
 )
 async def test_a_device_that_other_nodes_can_reach_causes_one_warning(
     undo, caplog, nodes, warnings

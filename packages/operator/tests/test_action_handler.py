@@ -49,6 +49,7 @@ from draplugin.driver.cdi import Store
 from draplugin.kube import SECRETS, NotFound
 
 from .fakes import FakeApi
+from .wiring import action_handler
 
 RADIO, PAD = Address("04:4A:69:66:92:27"), Address("A0:AB:51:33:B7:12")
 OTHER_RADIO = Address("04:4A:69:66:92:28")
@@ -79,7 +80,7 @@ def handler(api: FakeApi, bluez: Client, store: Store) -> ActionHandler:
     async def update_claim(uid: str, change: Callable[[Prepared], Prepared]) -> bool:
         return store.rewrite(uid, change)
 
-    return ActionHandler(api, bluez, update_claim, None, None, "bluetooth-system")
+    return action_handler(api, bluez, update_claim, None, None, "bluetooth-system")
 
 
 BOND = StoredBond(RADIO, PAD, {"info": b"keys"})

@@ -9,12 +9,17 @@ import pytest
 from bluetooth_operator.observe.batteries import READ_AFTER, Batteries
 from bluezclient import Battery
 
+from .wiring import ignore
+
 
 async def test_only_the_charge_that_bluetoothd_does_not_know_is_read(build: Any) -> None:
     device = build.pad()
     changed = asyncio.Event()
     batteries = Batteries(
-        lambda: build.world(device=device).bluez, changed.set, lambda _: Battery(percentage=35)
+        lambda: build.world(device=device).bluez,
+        changed.set,
+        lambda _: Battery(percentage=35),
+        ignore,
     )
     running = asyncio.create_task(batteries.run())
     await asyncio.wait_for(changed.wait(), 20)
@@ -22,7 +27,10 @@ async def test_only_the_charge_that_bluetoothd_does_not_know_is_read(build: Any)
     assert batteries.charge == {build.pad_address: Battery(percentage=35)}
     device = build.pad(battery=Battery(percentage=80))
     known = Batteries(
-        lambda: build.world(device=device).bluez, changed.set, lambda _: Battery(percentage=35)
+        lambda: build.world(device=device).bluez,
+        changed.set,
+        lambda _: Battery(percentage=35),
+        ignore,
     )
     assert known._unknown() == []
 
@@ -31,7 +39,10 @@ async def test_only_the_charge_that_bluetoothd_does_not_know_is_read(build: Any)
 async def test_the_charge_is_read_soon_after_a_device_connects(build: Any) -> None:
     device, changed = build.pad(connected=False), asyncio.Event()
     batteries = Batteries(
-        lambda: build.world(device=device).bluez, changed.set, lambda _: Battery(percentage=35)
+        lambda: build.world(device=device).bluez,
+        changed.set,
+        lambda _: Battery(percentage=35),
+        ignore,
     )
     running = asyncio.create_task(batteries.run())
     await asyncio.sleep(5)

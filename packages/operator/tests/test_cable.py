@@ -11,7 +11,7 @@ from bluetooth_operator.plan.claims.resource_slice import devices
 from bluetooth_operator.plan.controllers.battery import last_battery
 from bluetooth_operator.plan.controllers.connected_condition import connected_condition
 from bluetooth_operator.plan.controllers.controller import controllers
-from bluezclient import Battery
+from bluezclient import Battery, kernel_battery
 from uinputrelay import Observed, PeripheralState
 
 from .conftest import PAD, PAD_NODE, REMOTE_NODE
@@ -127,5 +127,5 @@ def test_the_charge_gets_the_time_at_which_the_cable_was_pulled(build):
 
 def test_the_kernel_is_asked_for_the_charge_of_a_gamepad_on_usb(build):
     world = plugged_in(build, {})
-    batteries = Batteries(lambda: world.bluez, lambda: None, relay=lambda: world.relay)
+    batteries = Batteries(lambda: world.bluez, lambda: None, kernel_battery, lambda: world.relay)
     assert batteries._unknown() == [PAD]

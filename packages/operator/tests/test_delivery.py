@@ -5,7 +5,6 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from bluetooth_operator.act.kubelet.prepare import ControllerHandler
 from bluetooth_operator.claims.by_request_folders import folder_of
 from bluetooth_operator.claims.players import parameters_of
 from bluetooth_operator.claims.prepared import prepared_controllers
@@ -18,6 +17,7 @@ from uinputrelay.mirrors._split import keyboard_part
 
 from .conftest import PAD_NODE, REMOTE_NODE, mirror
 from .test_kubelet import PAD, claim
+from .wiring import controller_handler
 
 AXES = {code: AbsInfo(0, -9, 9, 0, 0, 1) for code in range(6)}
 SENSOR = Snapshot("Sensors", 5, 1, 2, 3, (6,), {0: (), 3: tuple(AXES)}, AXES)
@@ -30,7 +30,7 @@ def prepare(build, tmp_path):
     async def prepared(*discovery, mirrors=MIRRORS):
         world = build.world(device=build.pad(), relay=build.observed(*mirrors))
         asking = claim(PAD, {"discovery": list(discovery)})
-        (device,) = await ControllerHandler(lambda: world, cdi=tmp_path).prepare(asking)
+        (device,) = await controller_handler(lambda: world, cdi=tmp_path).prepare(asking)
         return device
 
     return prepared

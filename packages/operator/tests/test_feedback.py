@@ -5,7 +5,6 @@ from dataclasses import replace
 
 import pytest
 import uinputrelay
-from bluetooth_operator.act.kubelet.prepare import ControllerHandler
 from bluetooth_operator.claims.parameters import Lights, Parameters
 from bluetooth_operator.plan.claims.relay_state import desired_state
 from bluetooth_operator.plan.claims.resource_slice import devices
@@ -13,6 +12,7 @@ from draplugin import Refused
 
 from .conftest import PAD_NODE, REMOTE_NODE, mirror
 from .test_kubelet import PAD, claim
+from .wiring import controller_handler
 
 WITH_MOTORS = replace(PAD_NODE, types={**PAD_NODE.types, 0x15: (0x50,)})
 PLAIN = mirror(WITH_MOTORS, can_rumble=True)
@@ -26,7 +26,7 @@ class Node:
     def __init__(self, build, *mirrors, follows=False, prepared=()):
         self.build, self.mirrors, self.follows, self.prepared = build, mirrors, follows, prepared
         self.now, self.events = build.now, []
-        self.handler = ControllerHandler(self.observe, self.changed, warn=self.warn)
+        self.handler = controller_handler(self.observe, self.changed, warn=self.warn)
 
     def observe(self):
         self.now += 1

@@ -6,7 +6,6 @@ from unittest import mock
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.act.action_handler import ActionHandler
 from bluetooth_operator.kinds.bond_secret import parse_secret, secret_name
 from bluetooth_operator.kinds.metadata import Version
 from bluetooth_operator.kinds.resources import PERIPHERALS
@@ -16,6 +15,7 @@ from draplugin.kube import Conflict
 
 from .conftest import PAD, RADIO
 from .fakes import FakeApi
+from .wiring import action_handler
 
 REMOVAL = RemoveFiles(
     RADIO, PAD, ObservedVersions(PAD, Version(), ("", False), "n", frozenset({"r"}))
@@ -30,7 +30,7 @@ def actor_with(objects, device=None):
     api, bluez, storage = FakeApi(), mock.Mock(), mock.Mock()
     api.objects, api.create = {("Lease", "n"): lease("r"), **objects}, mock.AsyncMock()
     bluez.state.device.return_value = device
-    return ActionHandler(api, bluez, None, storage, None, "system"), api, storage
+    return action_handler(api, bluez, None, storage, None, "system"), api, storage
 
 
 @pytest.mark.parametrize("kind", ["Secret", "Peripheral", "Lease"])

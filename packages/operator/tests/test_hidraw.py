@@ -3,7 +3,6 @@
 from dataclasses import replace
 
 import pytest
-from bluetooth_operator.act.kubelet.prepare import ControllerHandler
 from bluetooth_operator.claims.hidraw import hidden_twins
 from bluetooth_operator.claims.parameters import Parameters
 from bluetooth_operator.claims.prepared import prepared_controllers
@@ -21,6 +20,7 @@ from uinputrelay import HidrawState, Observed, PeripheralState, ReservedNumber
 from .conftest import PAD, PAD_NODE, mirror
 from .test_feedback import as_admin
 from .test_kubelet import claim
+from .wiring import controller_handler
 
 ASKED = {"discovery": ["hidraw"], "feedback": ["rumble"]}
 DEVICE = HidrawState("/dev/hidraw32", 243, 32, "0005:1054C:0CE6.0021")
@@ -43,7 +43,7 @@ class Node:
         self.prepared = ()
         self.now = build.now
         self.events = []
-        self.handler = ControllerHandler(self.observe, self.changed, warn=self.warn)
+        self.handler = controller_handler(self.observe, self.changed, warn=self.warn)
 
     def observe(self):
         self.now += 1
@@ -82,7 +82,7 @@ async def test_a_claim_gets_the_device_whose_number_is_then_reserved(build):
     prepared = await node.prepare(asking())
     assert [item.path for item in prepared.device_nodes] == ["/dev/input/event7", FILE.path]
     assert (prepared.device_nodes[1], prepared.mounts, prepared.env) == (FILE, (), {})
-    node.handler = ControllerHandler(node.observe)  # the operator restarts
+    node.handler = controller_handler(node.observe)  # the operator restarts
     desired = desired_state(node.observe())
     assert desired.peripherals[0].hidraw
     assert ReservedNumber(243, 32, PAD.colons, "hidraw") in desired.reserved

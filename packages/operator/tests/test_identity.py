@@ -8,7 +8,6 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.act.action_handler import ActionHandler
 from bluetooth_operator.act.api.calls import ApiCalls
 from bluetooth_operator.bonds import restore_at_start
 from bluetooth_operator.bonds.encryption import NO_KEYS, Keyring
@@ -22,6 +21,7 @@ from draplugin.kube import SECRETS, Api
 from .conftest import RADIO
 from .simulation.network import Connection, Network
 from .simulation.server import Server
+from .wiring import action_handler
 
 NAME = f"{names.IDENTITY_PREFIX}{RADIO.dashes}"
 KEYS = {name: os.urandom(32) for name in ("old", "new")}
@@ -114,8 +114,8 @@ async def load_in_new_pod(api, build, folder, monkeypatch):
 
 async def load_while_running(api, build, _folder, monkeypatch):
     monkeypatch.setattr(ApiCalls, "check", AsyncMock())
-    handler = ActionHandler(
-        api, Mock(), Mock(), AsyncMock(), Mock(), "system", Keyring("new", KEYS)
+    handler = action_handler(
+        api, Mock(), Mock(), AsyncMock(), Mock(), "system", keyring=Keyring("new", KEYS)
     )
     await handler.execute(LoadBonds((build.stored(),)))
 

@@ -6,7 +6,6 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 from bluetooth_operator import names
-from bluetooth_operator.act.action_handler import ActionHandler
 from bluetooth_operator.bonds.identity import read_identities, write_privacy
 from bluetooth_operator.kinds.bond_secret import StoredBond, parse_secret, secret_manifest
 from bluetooth_operator.kinds.ledger import Ledger, StoredPairing, digests, receipt
@@ -36,6 +35,7 @@ from draplugin.kube import Conflict, Unavailable
 from .bond_worlds import ANOTHER, ON_DISK, world_with
 from .conftest import INFO, PAD, RADIO
 from .fakes import FakeApi
+from .wiring import action_handler
 
 OWN, OTHER = (b"[General]\nIdentityResolvingKey=%s\n" % (digit * 32) for digit in (b"1", b"2"))
 PRIVATE = Privacy("device", frozenset({RADIO}))
@@ -153,7 +153,7 @@ async def test_which_identity_key_bluetoothd_gets(own, saved, is_replaced, liste
         Address.ZERO, Version(), ("", False), "n", frozenset({SEEN})
     )
     action = SetPrivacy(PRIVATE, frozenset([RADIO] * is_replaced), observed_versions)
-    executing = ActionHandler(api, Mock(), None, storage, None, "system").execute(action)
+    executing = action_handler(api, Mock(), None, storage, None, "system").execute(action)
     if written is None:
         with pytest.raises(Conflict):
             await executing
@@ -256,7 +256,7 @@ def actor_with_receipts(listed):
     bluez = Mock()
     bluez.state.device.return_value = None
     storage = Mock(load=AsyncMock())
-    return ActionHandler(api, bluez, None, storage, None, "system"), api, storage
+    return action_handler(api, bluez, None, storage, None, "system"), api, storage
 
 
 @pytest.mark.parametrize("is_restored", [False, True])

@@ -7,11 +7,12 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from bluetooth_operator.act.kubelet.prepare import ControllerHandler
+from bluetooth_operator.act.kubelet.claim_refusals import refuse_unusable
 from bluetooth_operator.plan.claims.eviction_after_device_change import (
     claims_to_update,
     reason_to_evict,
 )
+from bluezclient import Address
 from draplugin import (
     Allocation,
     Claim,
@@ -22,6 +23,8 @@ from draplugin import (
     Refused,
     Toleration,
 )
+
+from .wiring import controller_handler
 
 PAD, BUS = "a0-ab-51-33-b7-12", "04-4a-69-66-92-27-media"
 
@@ -35,7 +38,7 @@ def claim(device: str = PAD, *blocks: Any, tolerations: tuple[Toleration, ...] =
 
 
 async def prepared(world: Any, claim: Claim) -> Prepared:
-    (answer,) = await ControllerHandler(lambda: world).prepare(claim)
+    (answer,) = await controller_handler(lambda: world).prepare(claim)
     return answer
 
 
@@ -64,7 +67,7 @@ async def test_a_claim_can_be_prepared_again(build: Any) -> None:
 async def test_a_claim_waits_until_the_mirrors_of_the_last_claim_are_replaced(build: Any) -> None:
     used, new = build.mirror(number=7, reserved=True), build.mirror(number=8)
     worlds = [build.world(device=build.pad(), relay=build.observed(node)) for node in (used, new)]
-    (answer,) = await ControllerHandler(lambda: worlds.pop(0)).prepare(claim())
+    (answer,) = await controller_handler(lambda: worlds.pop(0)).prepare(claim())
     assert [node.minor for node in answer.device_nodes] == [72]
 
 
@@ -74,7 +77,7 @@ async def test_a_claim_waits_until_udev_has_handled_all_input_nodes(build: Any) 
     waiting = replace(partial, peripherals=(replace(partial.peripherals[0], waits_for_udev=True),))
     states = (waiting, build.observed(first, second))
     worlds = [build.world(device=build.pad(), relay=state) for state in states]
-    (answer,) = await ControllerHandler(lambda: worlds.pop(0)).prepare(claim())
+    (answer,) = await controller_handler(lambda: worlds.pop(0)).prepare(claim())
     assert [node.minor for node in answer.device_nodes] == [71, 72]
 
 
@@ -82,7 +85,7 @@ async def test_a_claim_is_refused_if_the_relay_does_not_replace_them(build: Any)
     world = build.world(device=build.pad(), relay=build.observed(build.mirror(reserved=True)))
     worlds = (build.at(world, build.now + second) for second in range(9))
     with pytest.raises(Refused, match="has not replaced the device files"):
-        await ControllerHandler(lambda: next(worlds)).prepare(claim())
+        await controller_handler(lambda: next(worlds)).prepare(claim())
 
 
 async def test_a_claim_shares_the_mirrors_of_another_prepared_claim(build: Any) -> None:
@@ -175,4 +178,17 @@ async def test_a_blocked_controller_goes_to_no_new_pod_but_a_pod_that_has_it_can
 async def test_a_claim_on_a_pad_that_was_unpaired_meanwhile_gets_no_advice_to_switch_it_on(build):
     world = build.world(cluster=build.cluster(peripherals=[]), relay=build.observed())
     with pytest.raises(Refused, match=r"no longer paired with node node-1.*rollout restart"):
-        await ControllerHandler(lambda: world).prepare(claim())
+        await controller_handler(lambda: world).prepare(claim())
+
+
+@pytest.mark.parametrize(
+    ("unread", "is_available"),
+    [({"radios": frozenset()}, True), ({"unread": frozenset({Address(PAD)})}, True), ({}, False)],
+    ids=["its radio", "its objects", "bluetoothd"],
+)
+async def test_a_pad_is_not_called_unpaired_while_something_is_unread(build, unread, is_available):
+    cluster = replace(build.cluster(peripherals=[]), **unread)
+    world = build.world(cluster=cluster, relay=build.observed(), available=is_available)
+    with pytest.raises(Refused) as refusal:
+        refuse_unusable(world, claim(), claim().allocations[0])
+    assert "no longer paired" not in str(refusal.value)

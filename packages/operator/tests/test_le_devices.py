@@ -8,7 +8,6 @@ from dataclasses import replace
 from unittest.mock import AsyncMock
 
 import pytest
-from bluetooth_operator.act.action_handler import ActionHandler
 from bluetooth_operator.act.bluez.le_commands import LeCommands
 from bluetooth_operator.names import HID_OVER_GATT
 from bluetooth_operator.observe.le_faults import LeFaultWatch
@@ -25,6 +24,7 @@ from bluezclient.kernel import Links
 
 from .conftest import PAD, RADIO, REMOTE_NODE
 from .test_peripherals import conditions
+from .wiring import action_handler
 
 KEY = RADIO, PAD
 LE = {"uuids": frozenset({HID_OVER_GATT}), "class_of_device": None, "address_type": "random"}
@@ -211,7 +211,7 @@ async def test_a_device_is_paused_before_the_commands_for_others(tmp_path_factor
 
 async def switch_on(folder, devices, set_powered):
     commands, bluez = LeCommands(folder), AsyncMock(set_powered=set_powered)
-    handler = ActionHandler(None, bluez, None, None, None, "system", le_commands=commands)
+    handler = action_handler(None, bluez, None, None, None, "system", le_commands=commands)
     commands.set_desired(frozenset(devices))
     await handler.execute(SetPowered(RADIO, True))
     await commands.stop()

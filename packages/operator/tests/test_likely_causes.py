@@ -3,7 +3,6 @@
 from dataclasses import replace
 
 import pytest
-from bluetooth_operator.act.kubelet.prepare import ControllerHandler
 from bluetooth_operator.kinds.reasons import Reason
 from bluetooth_operator.plan.claims.resource_slice import devices
 from bluetooth_operator.plan.controllers.connecting import connections
@@ -18,6 +17,7 @@ from . import test_peripherals as peripherals
 from .conftest import HID, NOW, PAD, RADIO
 from .test_kubelet import claim
 from .test_pairing_requests import EARLIER, LATER, open_request, status_of, world_with
+from .wiring import controller_handler
 
 MOUSE = "D4:00:00:10:00:FF"
 
@@ -143,7 +143,7 @@ async def test_a_claim_is_refused_with_the_error_of_the_relay(build):
     failed = build.mirror(path=None, error="/dev/uinput: Operation not permitted")
     world = build.world(device=build.pad(), relay=build.observed(failed))
     with pytest.raises(Refused, match="reports an error: /dev/uinput: Operation not permitted"):
-        await ControllerHandler(lambda: world).prepare(claim())
+        await controller_handler(lambda: world).prepare(claim())
 
 
 RECORDS = b"[ServiceRecords]\n0x00010001=35\n"

@@ -7,10 +7,11 @@ from bluetooth_operator.kinds.json_conversion import render
 from bluetooth_operator.kinds.liken_status import with_liken_members
 from bluetooth_operator.kinds.peripheral import Peripheral
 from bluetooth_operator.kinds.resources import PERIPHERALS
-from bluetooth_operator.metrics.exporter import Metrics
 from bluetooth_operator.metrics.liken import METRICS
 from bluetooth_operator.plan.liken_status import plan_with_status_format
 from bluezclient import Battery, Reason
+
+from .wiring import new_metrics
 
 
 def writes(world, is_on):
@@ -70,7 +71,7 @@ def test_the_metrics_have_the_go_operators_names_and_labels_only_with_the_settin
     awake = paired(build, device=build.pad(connected=True), batteries=battery)
 
     def scrape(liken):
-        metrics = Metrics(liken=liken)
+        metrics = new_metrics(liken=liken)
         for world in (awake, asleep, awake):
             metrics.observing(lambda world=world: world)()
         samples = (sample for metric in metrics.registry.collect() for sample in metric.samples)

@@ -26,6 +26,8 @@ from bluetooth_operator.plan.actions import (
 )
 from draplugin.kube import SECRETS
 
+from .wiring import ignore
+
 RADIO, PAD = "04:4A:69:66:92:27", "A0:AB:51:33:B7:12"
 _log = logging.getLogger("bluetooth_operator.test")
 
@@ -103,7 +105,7 @@ async def test_the_key_of_a_bond_is_never_in_the_log(
     async def execute(action: object) -> None:
         raise ValueError(f"cannot write {action}")
 
-    runner = RetryingRunner(execute, lambda: None)
+    runner = RetryingRunner(execute, ignore, ignore)
     runner.submit([SaveBond(build.stored(files={"info": f"Key={secret}".encode()}))])
     await asyncio.sleep(1)
     text = formatted("json", caplog)

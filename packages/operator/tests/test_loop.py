@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
+from contextlib import nullcontext
 from itertools import pairwise
 from types import SimpleNamespace
 from typing import Any
@@ -34,7 +35,7 @@ class Passes:
             self.plans.append(decided)
             return due
 
-        self.loop = Loop(observe, act)
+        self.loop = Loop(observe, act, nullcontext, plan)
 
     async def run(self, until: float, *woken_at: float) -> list[float]:
         clock = asyncio.get_running_loop()
@@ -117,7 +118,7 @@ async def test_passes_that_keep_failing_get_growing_pauses_although_changes_keep
         loop.wake()
         raise KeyError
 
-    loop = Loop(observe, lambda _: None)
+    loop = Loop(observe, lambda _: None, nullcontext, plan)
     task = asyncio.create_task(loop.run())
     await asyncio.sleep(20)
     task.cancel()

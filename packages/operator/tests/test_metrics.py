@@ -26,6 +26,8 @@ from bluetooth_operator.plan.plan import plan
 from bluezclient import Address, Battery, Reason
 from draplugin.kube import Conflict, Unavailable
 
+from .wiring import new_metrics
+
 
 def scraped(metrics: Metrics, name: str) -> dict[tuple[str, ...], float]:
     """The samples of one metric by the values of their labels."""
@@ -39,7 +41,7 @@ def scraped(metrics: Metrics, name: str) -> dict[tuple[str, ...], float]:
 
 def observed(*worlds: Any) -> Metrics:
     """The metrics after the loop has observed these Worlds."""
-    metrics = Metrics()
+    metrics = new_metrics()
     observe = metrics.observing(iter(worlds).__next__)
     for _ in worlds:
         observe()
@@ -116,14 +118,14 @@ def test_the_stored_bonds_are_compared_with_what_restore_has_written(
     without_key = replace(build.stored(), device=Address("11:22:33:44:55:66"))
     bonds = (build.stored(files={"info": info}), without_key)
     write_bonds(tmp_path, bonds, None)
-    metrics = Metrics(tmp_path)
+    metrics = new_metrics(tmp_path)
     metrics.observing(lambda: build.world(cluster=build.cluster(bonds=bonds)))()
     states = scraped(metrics, "bluetooth_stored_bonds")
     assert states == {("restored",): 1, ("refused",): 1}
 
 
 def test_before_the_first_pass_there_is_no_state() -> None:
-    assert scraped(Metrics(), "bluetooth_bluetoothd_up") == {}
+    assert scraped(new_metrics(), "bluetooth_bluetoothd_up") == {}
 
 
 def test_the_end_of_a_connection_is_counted_once_with_its_reason(build: Any) -> None:
@@ -150,7 +152,7 @@ async def test_actions_are_counted_by_result_and_events_when_they_are_written(bu
         if action is not write:
             raise Conflict("409") if isinstance(action, IfAbandoned) else ConnectionError
 
-    metrics = Metrics()
+    metrics = new_metrics()
     counted = metrics.executing(execute)
     await counted(write)
     with pytest.raises(ConnectionError):
@@ -166,7 +168,7 @@ async def test_actions_are_counted_by_result_and_events_when_they_are_written(bu
 
 
 def test_passes_are_measured_and_failures_counted() -> None:
-    metrics = Metrics()
+    metrics = new_metrics()
     with metrics.measure_pass():
         pass
     with pytest.raises(OSError, match="a source failed"), metrics.measure_pass():
@@ -251,7 +253,7 @@ def parsed(*options: str) -> argparse.Namespace:
 async def test_the_version_of_kubernetes_is_the_last_answer_of_the_server(build, answers, expected):
     api = AsyncMock()
     api.server_version.side_effect = [*answers, asyncio.CancelledError]
-    metrics, version = Metrics(), ServerVersion(api, lambda: None)
+    metrics, version = new_metrics(), ServerVersion(api, lambda: None)
     with pytest.raises(asyncio.CancelledError):
         await version.run()
     metrics.observing(lambda: build.world(kubernetes=version.value))()

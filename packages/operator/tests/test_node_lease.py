@@ -15,6 +15,7 @@ from draplugin.kube import LEASES, Api, Conflict, Forbidden, Unavailable
 
 from .simulation.network import Connection, Network
 from .simulation.server import Server, now
+from .wiring import ignore
 
 RADIO = Address("04:4A:69:66:92:27")
 pytestmark = pytest.mark.looptime
@@ -45,7 +46,7 @@ class Operator:
         self.returns: list[int] = []
         api = Api(Connection(self.network))
         self.node_lease = NodeLease(
-            api, "system", node, lambda: self.radios, self._changed, self._back
+            api, "system", node, lambda: self.radios, self._changed, self._back, ignore
         )
         self.task = asyncio.create_task(self.node_lease.run())
 

@@ -4,7 +4,6 @@ import json
 from dataclasses import replace
 
 import pytest
-from bluetooth_operator.act.kubelet.prepare import ControllerHandler
 from bluetooth_operator.claims.exchange import fixed_players
 from bluetooth_operator.claims.parameters import Parameters
 from bluetooth_operator.plan.claims import player_groups
@@ -18,6 +17,7 @@ from .conftest import PAD_NODE, mirror
 from .test_hidraw import TOUCHPAD
 from .test_peripherals import status_of
 from .test_players import DRIVER, HIGH, LOW, NAMED, home, prepare
+from .wiring import controller_handler
 
 CHANGING = NAMED | {"order": "switchedOn"}
 GROUP = ((HIGH.colons, LOW.colons),)
@@ -72,7 +72,7 @@ async def test_a_watcher_starts_only_when_its_pad_feeds_its_own_mirror(build, re
             now = with_seats(now, {})
         return build.at(now, build.now + next(seconds))
 
-    handler = ControllerHandler(observe)
+    handler = controller_handler(observe)
     allocation = Allocation("pad", DRIVER, "node-1", LOW.dashes, admin_access=True)
     preparing = handler.prepare(Claim("admin", "watch", "c2", (allocation,)))
     if relay_answers:

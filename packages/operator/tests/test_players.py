@@ -5,7 +5,6 @@ from dataclasses import replace
 
 import pytest
 from bluetooth_operator.act.kubelet import prepare as kubelet_calls
-from bluetooth_operator.act.kubelet.prepare import ControllerHandler
 from bluetooth_operator.claims.parameters import Lights, Parameters
 from bluetooth_operator.claims.prepared import prepared_controllers
 from bluetooth_operator.plan.claims.resource_slice import devices as published
@@ -17,6 +16,7 @@ from uinputrelay import Observed, PeripheralState
 
 from .conftest import mirror
 from .test_peripherals import status_of
+from .wiring import controller_handler
 
 DRIVER, REF = "bluetooth.liken.sh", ClaimRef("games", "pad", "c1")
 LOW, HIGH = Address("A0:AB:51:33:B7:12"), Address("A0:AB:51:33:B7:13")
@@ -46,7 +46,7 @@ async def prepare(world, parameters, *addresses, counts=(4, 3, 2, 1)):
         (OpaqueConfig("FromClaim", DRIVER, parameters),),
         resource_claim=codec.decode(ResourceClaim, {"spec": spec})[0],
     )
-    devices = tuple(await ControllerHandler(lambda: world).prepare(claim))
+    devices = tuple(await controller_handler(lambda: world).prepare(claim))
     return devices, tuple(prepared_controllers([PreparedClaim(REF, devices)]))
 
 

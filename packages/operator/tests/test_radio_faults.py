@@ -6,7 +6,6 @@ from pathlib import Path
 from unittest.mock import AsyncMock
 
 import pytest
-from bluetooth_operator.act.action_handler import ActionHandler
 from bluetooth_operator.act.bluez.le_commands import LeCommands
 from bluetooth_operator.doctor.facts import Cluster, Facts, NodeFiles
 from bluetooth_operator.doctor.radio_checks import radios
@@ -27,6 +26,7 @@ from uinputrelay import NodeState, Observed, PeripheralState, Snapshot
 from .conftest import PAD, RADIO
 from .test_le_devices import kernel
 from .test_peripherals import conditions
+from .wiring import action_handler
 
 INSTALLER = Path(__file__).parents[3] / "deploy/installer/node.sh"
 UP = CountedRadio(index=0, address=RADIO)
@@ -61,7 +61,7 @@ def test_a_radio_that_was_taken_down_is_switched_on(build):
 
 async def test_the_helper_takes_the_radio_down_and_without_it_the_error_says_so(tmp_path_factory):
     folder = tmp_path_factory.mktemp("b")
-    handler = ActionHandler(
+    handler = action_handler(
         None, AsyncMock(), None, None, None, "system", le_commands=LeCommands(folder)
     )
     with pytest.raises(OSError, match="needs the bluetoothd of the operator's pod"):

@@ -13,6 +13,7 @@ from draplugin.kube import LEASES, Api
 
 from .simulation.network import Connection, Network
 from .simulation.server import Server
+from .wiring import ignore
 
 pytestmark = pytest.mark.looptime
 
@@ -24,7 +25,7 @@ pytestmark = pytest.mark.looptime
 async def test_receipts_go_back_with_the_lease(event, kept):
     server = Server()
     api = Api(Connection(Network(server)))
-    node_lease = NodeLease(api, "system", "one", list, lambda: None, lambda: None)
+    node_lease = NodeLease(api, "system", "one", list, ignore, ignore, ignore)
     running = asyncio.create_task(node_lease.run())
 
     async def renew_with(*receipts):

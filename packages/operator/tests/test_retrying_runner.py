@@ -12,6 +12,8 @@ from bluetooth_operator.plan.actions import Action, SetTrusted
 from bluezclient import Address
 from draplugin.kube import Conflict, Unavailable
 
+from .wiring import ignore
+
 PAD = Address("A0:AB:51:33:B7:12")
 OTHER = Address("A0:AB:51:33:B7:13")
 
@@ -45,7 +47,7 @@ async def submit_every_half_second(runner: RetryingRunner, *actions: Action, unt
 
 async def test_a_failed_action_waits_longer_each_time_and_delays_no_other() -> None:
     handler = RecordingActor(PAD)
-    runner = RetryingRunner(handler, lambda: None)
+    runner = RetryingRunner(handler, ignore, ignore)
     await submit_every_half_second(runner, trust(PAD), trust(OTHER), until=16)
     assert handler.times[trust(PAD).target] == [0, 1, 3, 7, 15]
     assert handler.times[trust(OTHER).target] == [0, 2, 4, 6, 8, 10, 12, 14]
@@ -53,14 +55,14 @@ async def test_a_failed_action_waits_longer_each_time_and_delays_no_other() -> N
 
 async def test_a_finished_action_is_not_repeated_before_the_watch_can_report_it() -> None:
     handler = RecordingActor()
-    runner = RetryingRunner(handler, lambda: None)
+    runner = RetryingRunner(handler, ignore, ignore)
     await submit_every_half_second(runner, trust(), until=1.9)
     assert handler.times == {trust().target: [0]}
 
 
 async def test_a_different_action_on_the_same_target_runs_immediately() -> None:
     handler = RecordingActor()
-    runner = RetryingRunner(handler, lambda: None)
+    runner = RetryingRunner(handler, ignore, ignore)
     runner.submit([trust()])
     await asyncio.sleep(0.1)
     runner.submit([trust(value=False)])
@@ -70,7 +72,7 @@ async def test_a_different_action_on_the_same_target_runs_immediately() -> None:
 
 async def test_a_failure_delays_every_other_action_on_the_same_target() -> None:
     handler = RecordingActor(PAD)
-    runner = RetryingRunner(handler, lambda: None)
+    runner = RetryingRunner(handler, ignore, ignore)
     runner.submit([trust()])
     await asyncio.sleep(0.5)
     runner.submit([trust(value=False)])
@@ -83,7 +85,7 @@ async def test_a_failure_delays_every_other_action_on_the_same_target() -> None:
 async def test_a_state_that_changes_all_the_time_is_written_every_three_seconds() -> None:
     """Such as that of a gamepad that reconnects five times a second; the first ten are immediate."""
     handler = RecordingActor()
-    runner = RetryingRunner(handler, lambda: None)
+    runner = RetryingRunner(handler, ignore, ignore)
     for number in range(300):
         runner.submit([trust(value=bool(number % 2))])
         await asyncio.sleep(0.1)
@@ -95,7 +97,9 @@ async def test_a_state_that_changes_all_the_time_is_written_every_three_seconds(
 async def test_the_loop_is_woken_when_an_action_has_ended_and_when_it_may_be_retried() -> None:
     wakes: Counter[float] = Counter()
     loop = asyncio.get_running_loop()
-    runner = RetryingRunner(RecordingActor(PAD), lambda: wakes.update([round(loop.time(), 3)]))
+    runner = RetryingRunner(
+        RecordingActor(PAD), lambda: wakes.update([round(loop.time(), 3)]), ignore
+    )
     runner.submit([trust()])
     await asyncio.sleep(5)
     assert wakes == {0: 1, 1.0: 1}
@@ -112,7 +116,7 @@ async def test_one_action_on_a_target_runs_at_a_time() -> None:
         await asyncio.sleep(3)
         running -= 1
 
-    runner = RetryingRunner(slow, lambda: None)
+    runner = RetryingRunner(slow, ignore, ignore)
     runner.submit([trust()])
     await asyncio.sleep(1)
     runner.submit([trust(value=False)])

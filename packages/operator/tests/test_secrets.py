@@ -7,8 +7,12 @@ from typing import Any
 import pytest
 from bluetooth_operator.kinds.bond_secret import StoredBond, parse_secret, secret_manifest
 from bluetooth_operator.kinds.json_conversion import MalformedObject
+from bluetooth_operator.plan.controllers.controller import controllers
+from bluetooth_operator.plan.storage import saving_to_secrets
 from bluetooth_operator.plan.storage.saving_to_secrets import secrets
 from bluezclient import Address
+
+from .bond_worlds import ON_DISK, world_with
 
 RADIO, OTHER_RADIO = Address("04:4A:69:66:92:27"), Address("04:4A:69:66:92:28")
 PAD = Address("A0:AB:51:33:B7:12")
@@ -153,3 +157,11 @@ def test_a_secret_of_a_later_format_is_neither_used_nor_replaced(build):
     secret["metadata"]["annotations"] = {"bluetooth.liken.sh/format": "99"}
     bond = parse_secret(secret)
     assert (bond.files, bool(bond.problem), bool(bond.refusal)) == ({}, True, True)
+
+
+def test_a_second_pairing_keeps_the_time_of_the_first_one_and_the_block(build):
+    before = {"first_paired_at": "2020-01-01T00:00:00Z", "is_blocked": True}
+    world = world_with(build, secret=before, pairing_record={}, peripheral=build.radio_address)
+    (controller,) = controllers(world)
+    bond = saving_to_secrets._bond(world, controller)
+    assert (bond.files, bond.first_paired_at, bond.is_blocked) == (ON_DISK, *before.values())

@@ -3,13 +3,13 @@
 from dataclasses import replace
 
 import pytest
-from bluetooth_operator.act.kubelet.prepare import ControllerHandler
 from bluetooth_operator.plan.claims.relay_state import desired_state
 from draplugin import Allocation, Claim, OpaqueConfig, Refused
 from uinputrelay import Observed, PeripheralState
 
 from .conftest import mirror
 from .test_players import DRIVER, HIGH, LOW, home
+from .wiring import controller_handler
 
 
 class Node:
@@ -19,7 +19,7 @@ class Node:
         self.world, self.follows = home(build, on=HIGH, **more), follows
         self.last = max(high, low)
         self.mirrors = {HIGH: self.mirror(high), LOW: self.mirror(low)}
-        self.handler = ControllerHandler(self.observe, self.changed)
+        self.handler = controller_handler(self.observe, self.changed)
 
     @staticmethod
     def mirror(number):

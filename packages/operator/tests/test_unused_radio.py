@@ -9,7 +9,6 @@ import pytest
 from bluetooth_operator.doctor import radio_checks
 from bluetooth_operator.doctor.facts import Cluster, Facts, NodeFiles
 from bluetooth_operator.kinds.resources import ADAPTERS
-from bluetooth_operator.metrics.exporter import Metrics
 from bluetooth_operator.plan.actions import Reset, SetPowered, WriteStatus
 from bluetooth_operator.plan.pairing.open_request_limit import _is_counted
 from bluetooth_operator.plan.plan import plan
@@ -24,6 +23,7 @@ from .conftest import PAD, RADIO, Build
 from .test_metrics import scraped
 from .test_pairing_requests import open_request, short, status_of
 from .test_radio_faults import HUNG, UP, resets
+from .wiring import new_metrics
 
 BUILD = Build()
 BLOCKED = {"adapter": BUILD.radio(powered=False, power_state="off-blocked")}
@@ -114,7 +114,7 @@ async def test_the_running_operator_probes_only_a_used_radio(node, monkeypatch, 
 
 @used_and_unused
 async def test_a_failure_to_switch_it_on_is_not_counted(unused):
-    metrics = Metrics()
+    metrics = new_metrics()
     metrics.observing(lambda: world_with(unused))()
     with pytest.raises(TimeoutError):
         await metrics.executing(AsyncMock(side_effect=TimeoutError))(SetPowered(RADIO, True))

@@ -6,13 +6,14 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 from aiohttp import test_utils, web
-from bluetooth_operator.act.action_handler import ActionHandler
 from bluetooth_operator.act.api.write_limiter import WriteLimiter
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.plan.actions import Delete, IfAbandoned, MarkClaim, SetPowered
 from bluezclient import Address
 from draplugin.kube import LEASES, Api, Conflict, Unavailable
 from draplugin.kube.transport import Endpoint, Transport
+
+from .wiring import action_handler
 
 RADIO = Address("04:4A:69:66:92:27")
 WRITE = Delete(PERIPHERALS, "pad")
@@ -33,7 +34,7 @@ async def test_the_lease_is_read_while_sixty_writes_wait_for_the_server(write):
     async with test_utils.RawTestServer(serve) as server:
         endpoint = AsyncMock(return_value=Endpoint(f"http://{server.host}:{server.port}"))
         async with Api(Transport(Mock(endpoint=endpoint))) as api:
-            handler = ActionHandler(api, None, None, None, AsyncMock(), "system")
+            handler = action_handler(api, None, None, None, AsyncMock(), "system")
             writes = asyncio.gather(*(handler.execute(write) for _ in range(60)))
             await begun.wait()
             try:

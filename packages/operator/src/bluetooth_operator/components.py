@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import logging
+import time
 import uuid
-from dataclasses import dataclass, replace
+from collections.abc import Mapping
+from dataclasses import dataclass
 from pathlib import Path
 
-from bluezclient import Address, AgentRegistration, Client, State
+from bluezclient import Address, AgentRegistration, Client, State, kernel_battery
 from bluezclient.kernel import KernelLinks, RadioWatch, with_blocks
 from draplugin import (
     NodeEnvironment,
@@ -37,19 +39,22 @@ from .bonds.disk import BondFiles
 from .bonds.encryption import Keyring
 from .bonds.preexisting_bonds import found_bonds
 from .bonds.restore_at_start import addresses_by_radio_name, plugged_in
+from .claims.prepared import prepared_buses, prepared_controllers
 from .config import Config
-from .kinds.ledger import BondKey
+from .kinds.ledger import BondKey, Ledger
 from .metrics import Measurements
-from .observe.allocations import Allocations
+from .observe.allocations import Allocations, TaintSupport, published_taints
 from .observe.batteries import Batteries
+from .observe.clock import Clock
 from .observe.datastore_restore import Restores
 from .observe.le_faults import LeFaultWatch
+from .observe.missing_nodes import MissingNodes
 from .observe.objects import Objects
 from .observe.radio_input import frames_by_radio
+from .observe.sampled import Sampled
 from .observe.server_version import ServerVersion
-from .observe.sources import Sampled, Sources
 from .wakeup import ObservedStore, PluginRecorder, Wakeup
-from .world import World
+from .world import WindowState, World
 
 _log = logging.getLogger(__name__)
 
@@ -113,13 +118,23 @@ class Components:
         self._action_handler = self._create_action_handler()
         self.dispatcher = self._create_dispatcher(measurements)
 
-        self.batteries = Batteries(lambda: bluez.state, wakeup, relay=self._relay)
+        self.batteries = Batteries(lambda: bluez.state, wakeup, kernel_battery, self._relay)
         self.radios = RadioWatch(
             lambda: bluez.state, wakeup, lambda: frames_by_radio(bluez.state, self._relay())
         )
         self._kernel_radios = Sampled(addresses_by_radio_name, _READ_RADIOS_EVERY)
         self._found_bonds = _found(config, bluez.state)
-        self.sources = self._create_sources()
+        self._bonds = BondFiles(config.bluetooth, lambda: bluez.state, wakeup)
+        self._le_faults = LeFaultWatch(KernelLinks(wakeup).read)
+        self._clock = Clock(time.time, time.monotonic)
+        self._taint_support = TaintSupport()
+        self._missing_nodes = MissingNodes()
+
+    async def stop_watches(self) -> None:
+        """Stop the watches that `observe` has started."""
+        self._le_faults.stop()
+        await self._bonds.stop()
+        await self.objects.stop()
 
     def _relay(self) -> Observed | None:
         return self.dispatcher.relay.observed
@@ -131,37 +146,91 @@ class Components:
     def observe(self) -> World:
         """Return a `World`: the current state of bluetoothd, the kernel, the relay and Kubernetes.
 
-        The reconcile loop makes its decisions from this value. The first call starts the watches.
+        The reconcile loop makes its decisions from this value. The call also starts and stops
+        watches, so that they match the radios that are present.
         """
-        world = self.sources.observe()
-        self.radios.probe_only(world.used_radios())
+        bluez = with_blocks(self._clients.bluez.state)
+        radios = set(_radios(bluez))
+        self._bonds.follow(radios)
+        windows = self.dispatcher.windows.states()
+        claims = tuple(self._claims.prepared())
+        ledger = self._storage.ledger.value
+        operators = self.node_lease.leadership.operators
+        uninstall = self._action_handler.uninstall
+        complete, changing = self._bonds.read(bool(ledger.pairing_records), ledger.bonds)
+        now = self._clock.now(ignore_steps=bool(windows))
+        steady = self._clock.steady()
+        relay = self._relay()
+        files = self._claims.corrupt_files()
+        unread = {path: self._claims.foreign_devices(uid) for uid, path in files.items()}
+        # During an uninstallation each operator watches the objects of all nodes, because it may be
+        # the last operator that runs.
+        includes_all_nodes = operators is not None or uninstall.active
+        identities = self._storage.identities
+        paired = _being_paired(ledger, windows)
+        cluster = self.objects.read(
+            radios, paired, includes_all_nodes, ledger.bonds, identities.keys()
+        )
+        slices = self._clients.slices
+        taints = published_taints(slices.slices.values())
         version = self.server_version
-        return replace(
-            world,
-            # What a claim tolerates depends on the version, and a wrong taint would stay.
-            allocated=self._clients.allocations.claims() if version.has_answered else None,
-            kubernetes=version.value,
-            refused_devices=self._kubelet.refused_devices(),
-            awaiting_rumble=self._kubelet.awaiting_rumble(),
-            awaiting_hidraw=self._kubelet.awaiting_hidraw(),
-            awaiting_watcher=self._kubelet.awaiting_watcher(),
-            awaiting_order=self._kubelet.awaiting_order(),
+        world = World(
+            now=now,
+            node=self._config.node,
+            namespace=self._config.namespace,
+            # bluetoothd and the kernel
+            bluez=bluez,
             batteries=self.batteries.charge,
-            bond_key=self._keyring.current,
-            failures=self.dispatcher.runner.failures(),
-            found_bonds=self._found_bonds,
-            api_reachable=self.node_lease.api_reachable,
-            is_lease_renewed=self.node_lease.is_renewed,
-            is_loading=self._storage.is_loading,
-            kernel_radios=self._kernel_radios(),
-            loads=self._storage.loads,
-            privacy=self._storage.privacy,
-            radio_faults=self.radios.faults(),
-            receipts=self.node_lease.receipts,
             bluetoothd_start_error=_text(self._config.refused),
+            kernel_radio_addresses=None if bluez.available else plugged_in(),
+            kernel_radios=self._kernel_radios(),
+            le_faults=self._le_faults.observe(bluez, now, steady),
+            radio_faults=self.radios.faults(),
             settings=self._storage.settings,
             switched_off=self._action_handler.switch_offs.last,
+            windows=windows,
+            # The keys on this node
+            bond_files=complete,
+            bond_key=self._keyring.current,
+            changing_files=changing,
+            found_bonds=self._found_bonds,
+            identities=identities,
+            is_loading=self._storage.is_loading,
+            ledger=ledger,
+            loads=self._storage.loads,
+            privacy=self._storage.privacy,
+            storage_problem=self._bonds.problem(),
+            # The relay and the kubelet
+            relay=relay,
+            awaiting_hidraw=self._kubelet.awaiting_hidraw(),
+            awaiting_order=self._kubelet.awaiting_order(),
+            awaiting_rumble=self._kubelet.awaiting_rumble(),
+            awaiting_watcher=self._kubelet.awaiting_watcher(),
+            claimed_buses=frozenset(prepared_buses(claims)),
+            corrupt_files=tuple(str(path) for path, devices in unread.items() if not devices),
+            foreign_files={name: str(path) for path, devices in unread.items() for name in devices},
+            missing_nodes=self._missing_nodes.observe(bluez, relay, now, steady),
+            prepared=tuple(prepared_controllers(claims)),
+            refused_devices=self._kubelet.refused_devices(),
+            # The API server
+            cluster=cluster,
+            # What a claim tolerates depends on the version, and a wrong taint would stay.
+            allocated=self._clients.allocations.claims() if version.has_answered else None,
+            api_reachable=self.node_lease.api_reachable,
+            failures=self.dispatcher.runner.failures(),
+            is_lease_renewed=self.node_lease.is_renewed,
+            kubernetes=version.value,
+            operators=operators,
+            published_taints=taints,
+            receipts=self.node_lease.receipts,
+            restore=self._restores.observe(cluster, now),
+            taints_supported=self._taint_support.observe(
+                has_dropped="taints" in slices.publication.dropped_fields, has_some=bool(taints)
+            ),
+            uninstall=uninstall,
         )
+        self.radios.probe_only(world.used_radios())
+        return world
 
     def _relist(self) -> None:
         """List all watched objects again, because the cached copies may be outdated."""
@@ -198,28 +267,13 @@ class Components:
             set_health=self._health.set_desired,
         )
 
-    def _create_sources(self) -> Sources:
-        bluez = self._clients.bluez
-        slices = self._clients.slices
-        return Sources(
-            node=self._config.node,
-            namespace=self._config.namespace,
-            bluez=lambda: with_blocks(bluez.state),
-            relay=self._relay,
-            windows=self.dispatcher.windows.states,
-            operators=lambda: self.node_lease.leadership.operators,
-            dropped_fields=lambda: frozenset(slices.publication.dropped_fields),
-            uninstall=lambda: self._action_handler.uninstall,
-            ledger=lambda: self._storage.ledger.value,
-            objects=self.objects,
-            bonds=BondFiles(self._config.bluetooth, lambda: bluez.state, self._wakeup),
-            claims=self._claims,
-            identities=lambda: self._storage.identities,
-            le_faults=LeFaultWatch(KernelLinks(self._wakeup).read),
-            kernel_radio_addresses=plugged_in,
-            restores=self._restores,
-            slices=lambda: slices.slices.values(),
-        )
+
+def _being_paired(ledger: Ledger, windows: Mapping[str, WindowState]) -> set[Address]:
+    """Return the devices whose pairing has begun on this node, and whose key is not saved yet."""
+    of_windows = (
+        device for window in windows.values() for device in (window.bonding, window.paired)
+    )
+    return {*(device for _, device in ledger.pairing_records), *filter(None, of_windows)}
 
 
 def _found(config: Config, state: State) -> frozenset[BondKey]:

@@ -10,11 +10,11 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Callable
-from contextlib import AbstractContextManager, nullcontext
+from contextlib import AbstractContextManager
 
 from draplugin.kube import Backoff
 
-from .plan.plan import Plan, plan
+from .plan.plan import Plan
 from .world import World
 
 _log = logging.getLogger(__name__)
@@ -39,8 +39,8 @@ class Loop:
         self,
         observe: Callable[[], World],
         act: Callable[[Plan], float | None],
-        measure: Callable[[], AbstractContextManager[None]] = nullcontext,
-        decide: Callable[[World], Plan] = plan,
+        measure: Callable[[], AbstractContextManager[None]],
+        decide: Callable[[World], Plan],
     ) -> None:
         self._observe = observe
         self._act = act

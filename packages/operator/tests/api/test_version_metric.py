@@ -15,7 +15,7 @@ async def test_the_operator_exports_the_version_of_its_api_server(system, monkey
     async def exported():
         return metrics.registry.get_sample_value("bluetooth_kubernetes_minor_version")
 
-    metrics = Metrics(system.config.bluetooth)
+    metrics = Metrics(system.config.bluetooth, liken=False)
     monkeypatch.setattr(run, "_measurements", lambda _: nullcontext(metrics))
     system.start()
     assert (1, await until(exported, "the version")) == await system.api.server_version()

@@ -136,7 +136,7 @@ def connect_models(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(time, "time", time_of_day)
     # The model of the bus delivers a signal in the context of the test that has caused it.
     patch.setattr(reconnect, "time", SimpleNamespace(time=now, monotonic=time.monotonic))
-    patch.setattr(Clock.__init__, "__defaults__", (time_of_day, now))
+    patch.setattr(components, "Clock", lambda *_: Clock(time_of_day, now))
     patch.setattr(Path, "write_text", write)
     patch.setattr(os, "statvfs", statvfs)
     patch.setattr(os, "fsync", lambda _: None)

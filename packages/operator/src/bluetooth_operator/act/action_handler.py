@@ -14,10 +14,9 @@ from typing import cast
 
 from bluezclient import Address, Client
 from draplugin import Prepared
-from draplugin.driver.cdi import DEFAULT_DIRECTORY
 from draplugin.kube import CRDS, NAMESPACES, Api, Conflict, NotFound
 
-from ..bonds.encryption import NO_KEYS, Keyring
+from ..bonds.encryption import Keyring
 from ..bonds.identity import encrypt_identity, stored_identity
 from ..claims.delivery import delivery
 from ..claims.prepared import ADDRESS, discovery_record, place_record, record
@@ -50,7 +49,7 @@ from .api.leadership import Leadership
 from .api.write_limiter import WriteLimiter
 from .bluez.calls import call_bluez
 from .bluez.disconnect_calls import SwitchOffs
-from .bluez.le_commands import NEEDS_POD, LeCommands
+from .bluez.le_commands import LeCommands
 from .bluez.storage import BondStorage
 from .kubelet.udev_file_mounts import deliver
 
@@ -75,9 +74,9 @@ class ActionHandler:
         storage: BondStorage,
         leadership: Leadership,
         namespace: str,
-        keyring: Keyring = NO_KEYS,
-        cdi: Path = DEFAULT_DIRECTORY,
-        le_commands: LeCommands | None = None,
+        keyring: Keyring,
+        cdi: Path,
+        le_commands: LeCommands,
     ) -> None:
         self._api = api
         self._bluez = bluez
@@ -163,13 +162,11 @@ class ActionHandler:
 
     async def _change_power(self, action: SetPowered | TakeDown) -> None:
         if isinstance(action, TakeDown):
-            if self._le_commands is None:
-                raise OSError(NEEDS_POD)
             message = "radio %s does not answer, and is reset"
             _log.warning(message, action.adapter, extra=log_keys(action))
             await self._le_commands.take_down(action.name)
             return
-        if action.powered and self._le_commands is not None:
+        if action.powered:
             await self._le_commands.wait_for_blocks()
         await call_bluez(self._bluez, self._storage, action)
 

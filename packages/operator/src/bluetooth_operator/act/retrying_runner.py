@@ -53,7 +53,7 @@ class RetryingRunner:
         self,
         execute: Callable[[Action], Awaitable[None]],
         changed: Callable[[], None],
-        relist: Callable[[], None] = lambda: None,
+        relist: Callable[[], None],
     ) -> None:
         self._relist = relist
         self._execute = execute

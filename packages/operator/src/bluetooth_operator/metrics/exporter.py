@@ -50,7 +50,7 @@ class Metrics(Measurements):
     bluetoothd's storage directory. `liken` adds the metrics of liken's Go operator.
     """
 
-    def __init__(self, bluetooth: Path = Config.bluetooth, *, liken: bool = False) -> None:
+    def __init__(self, bluetooth: Path, *, liken: bool) -> None:
         # The series with the suffix _created would double the number of time series.
         disable_created_metrics()  # type: ignore[no-untyped-call]
         self.registry = registry = CollectorRegistry()

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 
-from bluezclient import Address, Battery, State, kernel_battery
+from bluezclient import Address, Battery, State
 from uinputrelay import Observed
 
 READ_EVERY = 60.0  # seconds; the kernel sends no event
@@ -26,13 +26,13 @@ class Batteries:
         self,
         bluez: Callable[[], State],
         changed: Callable[[], None],
-        read: Callable[[Address], Battery | None] | None = None,
-        relay: Callable[[], Observed | None] = lambda: None,
+        read: Callable[[Address], Battery | None],
+        relay: Callable[[], Observed | None],
     ) -> None:
         self._relay = relay
         self._bluez = bluez
         self._changed = changed
-        self._read = read or kernel_battery
+        self._read = read
         self.charge: Mapping[Address, Battery] = {}
         self._devices: list[Address] = []
         self._due = asyncio.Event()

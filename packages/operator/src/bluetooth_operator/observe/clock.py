@@ -6,7 +6,6 @@ first answers. The jump that follows must neither close a pairing window nor ext
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable
 
 
@@ -18,8 +17,8 @@ class Clock:
 
     def __init__(
         self,
-        time_of_day: Callable[[], float] = time.time,
-        steady: Callable[[], float] = time.monotonic,
+        time_of_day: Callable[[], float],
+        steady: Callable[[], float],
     ) -> None:
         self._time_of_day = time_of_day
         self._steady = steady

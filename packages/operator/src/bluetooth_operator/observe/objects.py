@@ -17,7 +17,7 @@ from typing import cast
 from bluezclient import Address
 from draplugin.kube import SECRETS, Api, Object, Reflector, Resource
 
-from ..bonds.encryption import NO_KEYS, Keyring
+from ..bonds.encryption import Keyring
 from ..kinds.adapter import Adapter
 from ..kinds.bond_secret import StoredBond
 from ..kinds.json_conversion import MalformedObject, RawObject
@@ -59,7 +59,7 @@ class Objects:
         node: str,
         namespace: str,
         changed: Callable[[], None],
-        keyring: Keyring = NO_KEYS,
+        keyring: Keyring,
     ) -> None:
         self._api = api
         self._node = node

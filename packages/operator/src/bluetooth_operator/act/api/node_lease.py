@@ -79,7 +79,7 @@ class NodeLease:
         radios: Callable[[], Iterable[Address]],
         changed: Callable[[], None],
         returned: Callable[[], None],
-        renewed: Callable[[bool], None] = lambda _: None,
+        renewed: Callable[[bool], None],
     ) -> None:
         self._api = api
         self._namespace = namespace

@@ -14,7 +14,6 @@ from typing import NamedTuple
 
 from bluezclient import Address
 from draplugin import Allocation, Claim, ClaimRef, DeviceHealth, Prepared, Refused
-from draplugin.driver.cdi import DEFAULT_DIRECTORY
 from draplugin.parameters import parameters_for
 from uinputrelay import NodeState, ReservedNumber
 
@@ -79,12 +78,12 @@ class ControllerHandler:
     def __init__(
         self,
         observe: Callable[[], World],
-        changed: Callable[[], None] = lambda: None,
-        cdi: Path = DEFAULT_DIRECTORY,
-        warn: Warn | None = None,
-        health: HealthReports | None = None,
+        changed: Callable[[], None],
+        cdi: Path,
+        warn: Warn,
+        health: HealthReports,
     ) -> None:
-        self._health = health or HealthReports("")
+        self._health = health
         self._observe = observe
         self._changed = changed
         self._cdi = cdi
@@ -152,7 +151,7 @@ class ControllerHandler:
             raise
         self._refused.pop(claim.uid, None)
         is_new = all(claimed.claim.uid != claim.uid for claimed in world.prepared)
-        if self._warn and is_new and (note := " ".join(_unmet(world, claim))):
+        if is_new and (note := " ".join(_unmet(world, claim))):
             await self._warn(claim.ref, "ParameterWithoutEffect", note)
         return prepared
 

@@ -1,0 +1,48 @@
+"""Every field survives where the operator converts a type by hand."""
+
+from dataclasses import MISSING, fields
+
+from bluetooth_operator.bonds.ledger_file import LedgerFile
+from bluetooth_operator.claims.parameters import AxisFilter, Lights, Parameters
+from bluetooth_operator.kinds.ledger import Ledger, PairingRecord, StoredPairing, digests
+from draplugin.parameters import decode
+
+from .bond_worlds import ON_DISK
+from .conftest import PAD, RADIO
+
+
+def with_defaults(*values):
+    """Return the names of the fields for which a sample has only the default."""
+    return [
+        field.name
+        for value in values
+        for field in fields(value)
+        if getattr(value, field.name)
+        == (field.default if field.default_factory is MISSING else field.default_factory())
+    ]
+
+
+def test_every_parameter_is_recorded_in_the_cdi_file():
+    axis, lights = AxisFilter(fuzz=1, flat=2), Lights(2, "#ff0040")
+    sent = Parameters(
+        inputs=frozenset({"joystick"}),
+        axes={"ABS_X": axis},
+        discovery=frozenset({"udev"}),
+        feedback=frozenset({"rumble"}),
+        lights=lights,
+        order="connected",
+        host_users=False,
+        wake_press=False,
+    )
+    assert with_defaults(sent, axis, lights) == ["api_version", "kind"], "they have one value"
+    assert decode(Parameters, sent.to_json()) == sent
+
+
+def test_every_field_of_the_ledger_is_stored(tmp_path):
+    keys = digests(ON_DISK)
+    stored = StoredPairing(keys, 7, "games", is_blocked=True)
+    record = PairingRecord("uid", "games", 8, had_secret=True, before={PAD: keys}, over=7)
+    ledger = Ledger({(RADIO, PAD): stored}, {(RADIO, PAD): record}, {RADIO: StoredPairing(keys, 7)})
+    assert with_defaults(ledger, stored, record) == []
+    LedgerFile(tmp_path).write(ledger)
+    assert LedgerFile(tmp_path).value == ledger

@@ -38,7 +38,7 @@ nav:
   - What it is: README.md
   - Install:
       - Try the demo: docs/start/demo.md
-      - Install, update, roll back and uninstall: docs/start/install.md
+      - Install with the installer: docs/start/install.md
       - Questions of an administrator: docs/start/questions.md
       - Install with Helm: docs/start/helm.md
       - Install with kubectl or kustomize: docs/start/kubectl.md
@@ -68,8 +68,9 @@ nav:
       - Move, add or replace a dongle or a node: docs/how-to/radios.md
       - Encrypt the Bluetooth keys: docs/how-to/encryption.md
       - Settings of bluetoothd: docs/how-to/settings.md
-      - Update, roll back, and what stays compatible: docs/how-to/upgrading.md
+      - Update or roll back: docs/how-to/upgrading.md
       - Steps for each release: packages/UPGRADING.md
+      - Uninstall: docs/how-to/uninstall.md
       - Alerts, a dashboard, and a warning of low batteries: docs/how-to/alerts.md
       - Metrics and logs: docs/reference/metrics.md
   - Samples:

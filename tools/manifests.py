@@ -16,7 +16,7 @@ SAMPLES = DEPLOY / "samples"
 CRDS = DEPLOY / "crds.yaml"
 INSTALL = DEPLOY / "install.yaml"
 INSTALL_LIKEN = DEPLOY / "install-liken.yaml"
-INSTALL_PAGE = DEPLOY.parent / "docs/start/install.md"
+UNINSTALL_PAGE = DEPLOY.parent / "docs/how-to/uninstall.md"
 KUBECTL_PAGE = DEPLOY.parent / "docs/start/kubectl.md"
 
 Manifest = dict[str, Any]

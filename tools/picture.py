@@ -1,9 +1,9 @@
 """Draw a transcript of commands as a terminal: `python -m tools.picture TRANSCRIPT PICTURE`.
 
-The transcript is a JSON object that maps each command to everything that it wrote to its terminal,
-including escape sequences. tests/contract/test_picture.py records it. The picture is a static SVG
-of the screen after the last command. Text that a command has erased, such as the list of devices
-of `kubectl bluetooth pair`, is therefore not in the picture.
+The transcript is a JSON object that maps each command to a list of moments. A moment is everything
+that the command had written to its terminal until then, including escape sequences.
+tests/contract/test_picture.py records it. The picture is a static SVG. It keeps what each moment
+showed, so it has the list of devices that `kubectl bluetooth pair` erases after the choice.
 """
 
 from __future__ import annotations
@@ -12,13 +12,13 @@ import io
 import json
 import re
 import sys
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from rich.console import Console
 from rich.text import Text
 
-COLUMNS = 100
+COLUMNS = 104
 
 _TOKEN = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]|.", re.DOTALL)
 _CURSOR_UP = "\x1b[1A"
@@ -70,12 +70,27 @@ def screen_lines(output: str) -> list[str]:
     return "\n".join(line.rstrip() for line in lines).rstrip().splitlines()
 
 
-def render(transcript: Mapping[str, str]) -> str:
+def lines_of_moments(moments: Sequence[str]) -> list[str]:
+    """Return the lines of the first moment, and then the lines that each later one has changed."""
+    lines: list[str] = []
+    earlier: list[str] = []
+    for screen in map(screen_lines, moments):
+        unchanged = 0
+        for old, new in zip(earlier, screen, strict=False):
+            if old != new:
+                break
+            unchanged += 1
+        lines += screen[unchanged:]
+        earlier = screen
+    return lines
+
+
+def render(transcript: Mapping[str, Sequence[str]]) -> str:
     """Return an SVG of a terminal that shows each command after a prompt, and then its output."""
     console = Console(file=io.StringIO(), record=True, width=COLUMNS)
-    for command, output in transcript.items():
+    for command, moments in transcript.items():
         console.print(Text.assemble(("$ ", "bold green"), (command, "bold bright_white")))
-        for line in screen_lines(output):
+        for line in lines_of_moments(moments):
             console.print(Text(line))
     return console.export_svg(title="", code_format=_TEMPLATE, unique_id="terminal")
 

@@ -116,7 +116,7 @@ check_own() {
         grep -vF -e "\"$MARK\"" -e "\"$MARK_WITH_COMPONENTS\"" -e '{"app":"bluetooth-operator"}' |
         cut -d' ' -f1 | xargs)
     [ -z "$found" ] || fail "the operator in $found was installed in another way than with this script. To keep \
-that way, run ./install node, and update as docs/start/kubectl.md says. To change to this script, run \
+that way, run ./install node, and update as docs/how-to/upgrading.md says. To change to this script, run \
 ./install --replace, and name each of your components with --with."
 }
 

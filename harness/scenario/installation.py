@@ -64,7 +64,7 @@ def uninstall(node: Node, product: Path = PRODUCT) -> None:
 
 
 def delete_everything(node: Node) -> None:
-    """Delete the product with all pairings, as docs/start/kubectl.md says."""
+    """Delete the product with all pairings, as docs/how-to/uninstall.md says."""
     kinds = ("crd", "-l", "app.kubernetes.io/part-of=bluetooth.liken.sh")
     node.kubectl("delete", *kinds, timeout=60)
     files = ("-f", str(PRODUCT), "-f", str(CRDS))

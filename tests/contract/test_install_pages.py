@@ -1,4 +1,4 @@
-"""The commands of the README, install.md, kubectl.md and helm.md, as written, on the lab's node.
+"""The manual's commands to install, update and uninstall, as written, on the lab's node.
 
 Each test starts with an empty cluster: install, pair, play, update, roll back, uninstall.
 """
@@ -45,6 +45,8 @@ pytestmark = [
 INSTALL = "docs/start/install.md"
 KUBECTL = "docs/start/kubectl.md"
 HELM = "docs/start/helm.md"
+UPDATE = "docs/how-to/upgrading.md"
+UNINSTALL = "docs/how-to/uninstall.md"
 MODULES = Path("/etc/modules-load.d/bluetooth.liken.sh.conf")
 WITH_TIMES = 'while IFS= read -r line; do echo "$(date -u +%T) $line"; done'
 EVENT = ":firstTimestamp,:involvedObject.fieldPath,:reason,:count"
@@ -76,7 +78,7 @@ async def product(node_in_guest, client, clone):
     # An earlier module leaves its Adapter, and no operator that would release it.
     if ADAPTERS.group in node_in_guest.kubectl("get", "crd", "--output=name"):
         await release_the_objects(clone)
-    await clone.type(block(KUBECTL, "Delete everything"))
+    await clone.type(block(UNINSTALL, "Delete everything"))
     logs = Path(RESULTS, "contract")
     logs.mkdir(exist_ok=True)
     installation = Installation(client, node_in_guest.name, logs)
@@ -131,7 +133,7 @@ async def assert_uninstalled_with_the_bond_kept(pad):
 
 
 async def release_the_objects(clone):
-    await clone.type(block(KUBECTL, "Delete everything", containing="finalizers"))
+    await clone.type(block(UNINSTALL, "Delete everything", containing="finalizers"))
 
 
 @pytest.mark.long("install")
@@ -150,7 +152,7 @@ async def test_the_script_installs_updates_rolls_back_and_uninstalls(clone, pad,
         assert (await images(product) == first) is (commit == "first")
 
     await pad.end_pod()
-    await clone.type("sudo ./install undo")
+    await clone.type(block(UNINSTALL, "Keep the pairings", containing="./install"))
     await assert_uninstalled_with_the_bond_kept(pad)
     assert not MODULES.exists()
     await release_the_objects(clone)
@@ -196,11 +198,11 @@ async def test_kubectl_installs_updates_rolls_back_and_deletes_everything(
     for tag in (await prepare_node(clone, "second"), earlier):
         async with replacing_the_pods(pad, product):
             file.write_text(re.sub("newTag: .*", f"newTag: {tag}", file.read_text()))
-            await clone.type(block(KUBECTL, "Update"))
+            await clone.type(block(UPDATE, "With kubectl"))
         assert {image.rpartition(":")[2] for image in await images(product)} == {tag}
 
     await pad.end_pod()
-    await clone.type(block(KUBECTL, "Delete everything"))
+    await clone.type(block(UNINSTALL, "Delete everything"))
     assert NAMESPACE not in json.dumps(await pad.api.list(NAMESPACES))
 
 
@@ -227,6 +229,6 @@ async def test_helm_installs_updates_rolls_back_updates_from_a_registry_and_unin
         assert expected in await images(product)
 
     await pad.end_pod()
-    await clone.type(f"helm uninstall bluetooth -n {NAMESPACE}")
+    await clone.type(block(UNINSTALL, "Keep the pairings", containing="helm"))
     await assert_uninstalled_with_the_bond_kept(pad)
     await release_the_objects(clone)

@@ -69,6 +69,7 @@ async def test_a_button_arrives_in_the_log_of_a_deployment_after_pair_and_use(
         await expect(pair, "The window closes in")
         await the_gamepad.controller.advertise()
         row = await expect(pair, rf"(?:HEARD|ago) (\w) [^:]*{the_gamepad.address}")
+        choice = pair.text
         pair.press(row[1])
         await expect(pair, "Give it a name")
         pair.press("Blue pad\n")
@@ -85,5 +86,6 @@ async def test_a_button_arrives_in_the_log_of_a_deployment_after_pair_and_use(
         await expect(logs, r"BTN_SOUTH 1 \S+ BTN_SOUTH 0")
         await succeed(logs)
 
-    transcript = json.dumps({PAIR: pair.text, USE: use.text, LOGS: logs.text}, indent=2)
+    moments = {PAIR: [choice, pair.text], USE: [use.text], LOGS: [logs.text]}
+    transcript = json.dumps(moments, indent=2)
     Path(RESULTS, "transcript.json").write_text(transcript)

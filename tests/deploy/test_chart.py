@@ -264,7 +264,7 @@ def test_every_value_is_tested_and_documented():
 def test_the_command_for_an_update_is_that_of_the_installation_with_a_tag():
     """Other tests run the command of the installation with a tag."""
     install = block("docs/start/helm.md", "Install with Helm").splitlines()[-1]
-    assert block("docs/start/helm.md", "Update") == f"{install} --set images.tag=TAG\n"
+    assert block("docs/how-to/upgrading.md", "With Helm") == f"{install} --set images.tag=TAG\n"
 
 
 @pytest.mark.parametrize(

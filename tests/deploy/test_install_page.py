@@ -1,4 +1,4 @@
-"""The commands of docs/start/kubectl.md, run on a control plane of their own.
+"""The commands that install and uninstall with kubectl, run on a control plane of their own.
 
 No operator runs here, so the objects have no finalizers.
 """
@@ -7,12 +7,13 @@ from __future__ import annotations
 
 import re
 import shlex
+from pathlib import Path
 
 import pytest
 
 from harness.cluster.kubectl import Kubectl, KubectlError
 from harness.pages import ROOT, block
-from tools.manifests import KUBECTL_PAGE
+from tools.manifests import KUBECTL_PAGE, UNINSTALL_PAGE
 
 pytestmark = pytest.mark.api
 
@@ -20,9 +21,10 @@ BOND = "secret/bluetooth-bond-a0-ab-51-33-b7-12"
 PAD = "peripheral/a0-ab-51-33-b7-12"
 
 
-def commands(heading: str) -> list[list[str]]:
-    """Return the arguments of the first kubectl commands under a heading of the page."""
-    found = re.findall(r"^kubectl (.+)$", block(KUBECTL_PAGE, heading), re.MULTILINE)
+def commands(page: Path, heading: str) -> list[list[str]]:
+    """Return the arguments of the first kubectl commands under a heading of a page."""
+    text = block(page, heading, containing="kubectl")
+    found = re.findall(r"^kubectl (.+)$", text, re.MULTILINE)
     assert found
     return [shlex.split(command.replace("NODE", "here")) for command in found]
 
@@ -36,7 +38,7 @@ def kubectl(empty_cluster, monkeypatch: pytest.MonkeyPatch) -> Kubectl:
 
 
 def install(kubectl: Kubectl) -> None:
-    for command in commands("With kubectl"):
+    for command in commands(KUBECTL_PAGE, "With kubectl"):
         first, _, otherwise = shlex.join(command).partition(" '||' kubectl ")
         try:
             kubectl(*shlex.split(first))
@@ -58,7 +60,7 @@ def read_every_kind(kubectl: Kubectl) -> None:
 
 
 def uninstall(kubectl: Kubectl, heading: str) -> None:
-    for command in commands(heading):
+    for command in commands(UNINSTALL_PAGE, heading):
         kubectl(*command, timeout=120)
 
 

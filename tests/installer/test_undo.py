@@ -4,7 +4,7 @@ import pytest
 
 from harness.cluster.kubectl import Kubectl
 from harness.scenario.installer import NAME, RADIO_LABEL
-from tools.manifests import INSTALL_PAGE
+from tools.manifests import UNINSTALL_PAGE
 
 pytestmark = [pytest.mark.api, pytest.mark.timeout(900)]
 
@@ -33,7 +33,7 @@ def test_undo_changes_nothing_while_a_pod_uses_a_controller(node):
 
 # CI runs this whole installation and its removal. The other costly tests are in a shard.
 def test_undo_waits_for_the_players_and_keeps_the_pairings(node):
-    assert "sudo ./install undo" in INSTALL_PAGE.read_text()
+    assert "sudo ./install undo" in UNINSTALL_PAGE.read_text()
     node.succeed("./install")
     node.kubectl("create", BOND[0], "generic", *BOND[1:])
     allocate(node.kubectl, "pad", "bluetooth.liken.sh", NAME)

@@ -4,7 +4,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from tools.picture import render, screen_lines
+from tools.picture import lines_of_moments, render, screen_lines
 
 
 @pytest.mark.parametrize(
@@ -22,13 +22,19 @@ def test_only_the_text_that_was_not_erased_remains(output: str, lines: list[str]
     assert screen_lines(output) == lines
 
 
+def test_a_list_stays_in_the_picture_although_the_command_erases_it_later() -> None:
+    choice = "Listening\r\n1 Pad"
+    end = f"{choice}\r\x1b[2KPaired\r\n"
+    assert lines_of_moments([choice, end]) == ["Listening", "1 Pad", "Paired"]
+
+
 def test_an_unknown_escape_sequence_is_refused() -> None:
     with pytest.raises(ValueError, match="is unknown"):
         screen_lines("\x1b[2J")
 
 
 def test_the_picture_contains_the_commands_and_their_output_as_literal_text() -> None:
-    picture = render({"cat <a> & b": "<script>[bold]{x}</script>\r\n", "true": ""})
+    picture = render({"cat <a> & b": ["<script>[bold]{x}</script>\r\n"], "true": [""]})
     texts = ElementTree.fromstring(picture).iterfind(".//{*}text")
     shown = "".join(text.text or "" for text in texts).replace("\N{NO-BREAK SPACE}", " ")
     assert shown.splitlines() == ["$ cat <a> & b", "<script>[bold]{x}</script>", "$ true"]

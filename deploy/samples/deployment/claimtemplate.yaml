@@ -19,9 +19,3 @@ spec:
               - key: bluetooth.liken.sh/disconnected
                 operator: Exists
                 effect: NoExecute
-      config:
-        - requests: [remote]
-          opaque:
-            driver: bluetooth.liken.sh
-            parameters:
-              inputs: [key, keyboard]

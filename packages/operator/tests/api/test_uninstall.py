@@ -1,4 +1,4 @@
-"""Uninstalling with the commands of docs/start/kubectl.md: it ends, and no device is unpaired."""
+"""Uninstalling as docs/how-to/uninstall.md says: it ends, and no device is unpaired."""
 
 from __future__ import annotations
 

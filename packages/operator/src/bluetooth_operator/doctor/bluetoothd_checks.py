@@ -106,7 +106,8 @@ def image(facts: Facts) -> Iterator[Finding]:
             yield ok(text)
         else:  # not a problem, because the exit status must not change with the date alone
             advice = (
-                "Build it again for security updates; docs/start/install.md has the steps for Helm:"
+                "Build it again for security updates; docs/how-to/upgrading.md has the steps for"
+                " Helm:"
             )
             yield Finding("ok", f"{text} {advice}", REBUILD)
 

@@ -35,10 +35,10 @@ def test_two_checkouts_with_other_code_keep_their_own_archives(
     assert len(built) == 2
 
 
-def test_of_the_kubectl_plugin_only_the_shared_folder_is_in_an_image() -> None:
+def test_of_the_kubectl_plugin_only_the_model_folder_is_in_an_image() -> None:
     recipes = [(build.RECIPES / name / "Containerfile").read_text() for name in build.names()]
     sources = [source for recipe in recipes for source in build.copied(recipe)]
     assert "packages/operator" in sources
     plugin = Path("packages/kubectl-bluetooth")
     assert not list(filter(plugin.is_relative_to, sources))
-    assert [Path(it).name for it in sources if Path(it).is_relative_to(plugin)] == ["shared"]
+    assert [Path(it).name for it in sources if Path(it).is_relative_to(plugin)] == ["model"]

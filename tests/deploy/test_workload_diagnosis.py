@@ -543,7 +543,14 @@ def has_its_new_pod(deployment):
     return is_updated or "ReplicaFailure" in conditions or deployment["spec"].get("paused")
 
 
-@pytest.mark.parametrize("mishap", MISHAPS, ids=lambda mishap: mishap.happen.__name__)
+def as_parameter(mishap):
+    """An annotation on a pod only becomes a claim through a MutatingAdmissionPolicy."""
+    needs_policy = mishap.happen in (annotation_went_to_the_sidecar, annotation_with_a_mount)
+    marks = [pytest.mark.newer_kubernetes("MutatingAdmissionPolicy")] if needs_policy else []
+    return pytest.param(mishap, id=mishap.happen.__name__, marks=marks)
+
+
+@pytest.mark.parametrize("mishap", [as_parameter(mishap) for mishap in MISHAPS])
 def test_doctor_names_the_cause_and_its_advice_repairs_it(den, mishap):
     mishap.happen(den)
     # Between the old pod and the new one, doctor already finds a wrong mount in the template. The

@@ -40,6 +40,7 @@ ACCESS = "can still read every device"
 WARNINGS = {
     "unprivileged": (workload_with(), GAMEPADS, []),
     "a hand-written claim": (workload_with(**PRIVILEGED), OWN_CLAIM, ["at its first sleep", ACCESS]),
+    "a ConfigMap": (workload_with(envFrom=[{"configMapRef": {"name": "sdl"}}], **PRIVILEGED), GAMEPADS, ["unless its ConfigMap", ACCESS]),
     "with the variable": (workload_with(env=[HIDAPI_OFF], **PRIVILEGED), GAMEPADS, [ACCESS]),
     "a value of the user": (workload_with(env=[ON], **PRIVILEGED), GAMEPADS, [ACCESS]),
     "only a remote": (workload_with(**PRIVILEGED), REMOTE, [ACCESS]),

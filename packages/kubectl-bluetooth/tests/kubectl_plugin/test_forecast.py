@@ -36,6 +36,7 @@ OUTCOMES = {
     "the free pad is off": (household("red blue:off", game=stopped(), kodi=App(has="red")), "blue", "red", "kodi", ""),
     "both pads are off": (household("red:off blue:off", game=stopped(), kodi=App(has="red")), "blue", "blue", "", ""),
     "two programs have a pad each": (household("red blue", game=stopped("4"), kodi=App(has="red"), doom=App(has="blue")), "", "red blue", "doom kodi", ""),
+    "nobody stops for a further pad that is off": (household("red blue:off", game=App("4", "red"), kodi=App(has="blue")), "red", "red", "", ""),
     "enough pads are free": (household("red blue green", game=stopped("2"), kodi=App(has="red")), "blue green", "blue green", "", ""),
     "a remote is not needed": (household("red tv", game=stopped("4"), kodi=App(has="red"), web=App("kiosk", "tv")), "", "red", "kodi", ""),
     "its own pads become free": (household("red blue", game=App("4", "red")), "red blue", "red blue", "", ""),
@@ -58,11 +59,8 @@ OUTCOMES = {
 @pytest.mark.parametrize("case", OUTCOMES)
 def test_what_the_game_gets_and_who_is_in_its_way(case, view):
     cluster, *expected = OUTCOMES[case]
-    if view is as_the_page_sees and case in (
-        "a tainted pad is left out",
-        "a program that waits in another room",
-    ):
-        pytest.skip("the page can read neither taints nor nodes")  # fmt: skip
+    if view is as_the_page_sees and case == "a tainted pad is left out":
+        pytest.skip("the page cannot read taints")
     found = forecast_of(view(cluster))
     assert found.obstacle is None
     assert [
@@ -80,6 +78,7 @@ OBSTACLES = {
     "a remote and a pad in different rooms": (household("red tv:attic", game=stopped("kiosk 2")), "all the controllers that it asks for at once"),
     "nodeName": (household("red", game=stopped(pod={"nodeName": "den"}), kodi=App(has="red")), "bypasses the scheduler"),
     "another room": (household("red", nodes(), game=stopped(pod=on_node("attic"))), "asks for kubernetes.io/hostname=attic"),
+    "another room, as the page sees it": (as_the_page_sees(household("red", game=stopped(pod=on_node("attic")))), "asks for kubernetes.io/hostname=attic"),
     "a cordon": (household("red", nodes(unschedulable=True), game=stopped()), "is cordoned"),
     "a Job has the pad": (household("red", game=stopped(), backup=App(has="red", kind="Job")), "in use by job games/backup"),
     "a named pad is gone": (household("red", game=stopped("red blue"), kodi=App(has="red")), 'name "blue".*Pair the controller'),
@@ -95,6 +94,33 @@ OBSTACLES = {
 def test_why_the_game_cannot_play_even_if_others_stop(cluster, pattern):
     obstacle = forecast_of(cluster).obstacle
     assert re.search(pattern, f"{obstacle.text} {obstacle.command}")
+
+
+def test_a_restart_does_not_help_a_game_that_cannot_return_to_its_room():
+    cluster = household("red blue green:attic", nodes(unschedulable=True), game=App("4", "red"))
+    assert forecast_of(cluster).gains == []
+
+
+CLAIMED = {"resources": {"claims": [{"name": "bluetooth"}]}}
+MOUNTING = {"volumeMounts": [{"name": "input", "mountPath": "/dev/input"}]}
+# The container with the claim, and a second one -> the status of the finding, and whether it plays.
+READERS = {
+    "a sidecar with a mount": ("game", {"name": "lircd", **MOUNTING}, "warning", True),
+    "a usual name": ("vpn", {"name": "main"}, "warning", True),
+    "the name of the workload": ("vpn", {"name": "game"}, "problem", False),
+    "an ordinary sidecar": ("game", {"name": "vpn"}, "ok", True),
+}
+
+
+@pytest.mark.parametrize(("first", "second", "status", "can_play"), READERS.values(), ids=READERS)
+def test_a_guess_about_the_container_is_only_a_warning(first, second, status, can_play):
+    volumes = [{"name": "input", "hostPath": {"path": "/dev/input"}}]
+    pod = {"containers": [{"name": first, **CLAIMED}, second], "volumes": volumes}
+    cluster = household("red", game=App(has="red", pod=pod))
+    for running in cluster.pods.values():
+        running["status"]["containerStatuses"][0]["name"] = first
+    found = diagnose(cluster, program_of(cluster, GAME))
+    assert (found.finding.status, found.can_play) == (status, can_play), found.finding
 
 
 def test_a_pod_that_tolerates_a_cordon_can_start():

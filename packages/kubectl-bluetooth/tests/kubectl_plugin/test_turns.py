@@ -5,9 +5,10 @@ import re
 import pytest
 from kubectl_bluetooth.cluster import read_cluster, rollout, turns
 from kubectl_bluetooth.commands import switch
-from kubectl_bluetooth.commands.pair.next_step import suggest_next_step
+from kubectl_bluetooth.commands.pair import next_step
 from kubectl_bluetooth.commands.unpair import command
 from kubectl_bluetooth.commands.use import node_choice, preflight
+from kubectl_bluetooth.model.objects import Peripheral
 from kubectl_bluetooth.model.programs import REPLICAS, program_of
 from kubectl_bluetooth.problem import Problem
 
@@ -131,7 +132,7 @@ def test_switch_has_failed_if_the_scheduler_chooses_the_room_whose_pad_is_off(ru
     make = home("red blue:attic:off", game=stopped(), kodi=App(has="red"))
     result = run(make, None, switching(yes=True), gets="blue")
     check(result, "stop kodi, start game 1", 3, "switch deployment/kodi")
-    assert "It did not get red" in result[2]
+    assert re.search('(?s)It did not get red.*kubectl patch.*hostname":"den"', result[2])
 
 
 def test_switch_says_what_it_waits_for_and_gives_up(run, monkeypatch):
@@ -207,14 +208,16 @@ def test_undo_removes_only_the_selector_that_use_has_set(selected, is_removed):
 
 def pairing(kubectl, terminal):
     paired = kubectl.look().paired(NAMES["blue"])
-    return suggest_next_step(kubectl, terminal, paired, may_ask=terminal.interactive)
+    return next_step.suggest_next_step(kubectl, terminal, paired, may_ask=terminal.interactive)
 
 
+CORDONED = {"den": {"metadata": {}, "spec": {"unschedulable": True}}}
 # The household after the pairing of blue, and the answers -> what happens.
 PAIRINGS = {
     "the game has room": (home("red blue", game=App("4", "red")), "y", "restart game", 0, "Restart it now"),
     "the user says no": (home("red blue", game=App("4", "red")), "n", "", 0, "rollout restart"),
     "a script": (home("red blue", game=App("4", "red")), None, "", 0, "rollout restart"),
+    "the game could not start again": (home("red blue", nodes=CORDONED, game=App("4", "red")), "y", "", 0, "cannot start with it.*kubectl uncordon den"),
     "the game is full": (home("red blue", game=App(has="red")), "y", "", 0, "--players 2"),
     "the game is in another room": (home("red blue:attic", game=App("4", "red")), "y", "", 0, "bluetooth use"),
     "Kodi waits": (home("red blue", game=App("4", "red"), kodi=App("red")), "y", "stop kodi, restart game", 0, "also stops deployment games/kodi"),
@@ -229,6 +232,21 @@ PAIRINGS = {
 def test_pair(run, case):
     make, answers, *expected = case
     check(run(make, answers, pairing), *expected)
+
+
+def test_pair_waits_for_the_inputs_of_a_pad_that_failed_in_its_earlier_mode(monkeypatch):
+    conditions = [
+        {"type": "Connected", "status": "True"},
+        {"type": "Stable", "status": "False", "reason": "DriverFailed", "message": "It failed."},
+    ]
+    early, later = (
+        Peripheral.parse({"metadata": {"name": NAMES["red"]}, "status": status})
+        for status in ({"conditions": conditions}, {"conditions": conditions, "inputs": ["key"]})
+    )
+    monkeypatch.setattr(next_step, "_INTERVAL", 0)
+    monkeypatch.setattr(next_step, "find", lambda *_: later)
+    assert next_step.failure_of(early) == "It failed."
+    assert next_step.failure_of(next_step.wait_for_inputs(None, early)) == ""
 
 
 PARTY = {"game": App("4", "red blue")}

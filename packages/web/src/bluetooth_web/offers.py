@@ -10,7 +10,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from kubectl_bluetooth.model.forecast.forecast import forecast
+from kubectl_bluetooth.model.claims.selection import DEVICE_CLASS
+from kubectl_bluetooth.model.cluster import devices_of, options, requests
+from kubectl_bluetooth.model.forecast.forecast import Forecast, forecast
+from kubectl_bluetooth.model.forecast.placement import HOSTNAME
 from kubectl_bluetooth.model.forecast.turn import Restart, Turn, to_play, to_restart
 
 from .programs import Program, key_of
@@ -24,6 +27,8 @@ class Offer:
     program: Program
     turn: Turn
     refusal: str = ""
+    # Whether the forecast is only a guess.
+    is_unsure: bool = False
 
     @property
     def closes(self) -> list[str]:
@@ -63,7 +68,7 @@ def play_offer(program: Program) -> Offer:
             " or this page is not allowed to close the program that has it."
         )
         return Offer(program, turn, refusal)
-    return Offer(program, turn, _refusal(program, turn))
+    return Offer(program, turn, _refusal(program, turn), _is_unsure(program, found))
 
 
 def restart_offer(program: Program, controller: Controller) -> Offer | None:
@@ -78,12 +83,25 @@ def restart_offer(program: Program, controller: Controller) -> Offer | None:
     if not runs or not found.is_helped_by_restart(controller.name):
         return None
     turn = to_restart(objects, found, may_patch=program.may_restart)
-    return Offer(program, turn, _refusal(program, turn))
+    return Offer(program, turn, _refusal(program, turn), _is_unsure(program, found))
 
 
 def restart_offers(programs: Iterable[Program], controller: Controller) -> list[Offer]:
     """Return the restarts that help with a controller, including those that the page refuses."""
     return list(filter(None, (restart_offer(program, controller) for program in programs)))
+
+
+def _is_unsure(program: Program, found: Forecast) -> bool:
+    """Return whether the forecast has a doubt, or depends on objects that the page cannot read."""
+    pod = program.known.model_pod
+    classes = {
+        option["deviceClassName"]
+        for template in program.known.templates[:1]
+        for request in requests(devices_of(template))
+        for option in options(request)
+    }
+    labels = set(pod["spec"].get("nodeSelector", ()))
+    return bool(found.doubt or classes - {DEVICE_CLASS} or labels - {HOSTNAME})
 
 
 def _refusal(program: Program, turn: Turn) -> str:

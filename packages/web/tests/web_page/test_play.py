@@ -24,12 +24,13 @@ GAME, KODI = "games.deployment.game", "games.deployment.kodi"
 PLAY = f"/programs/{GAME}"
 
 
-def put_program(api, name, replicas, status=READY, **metadata):
+def put_program(api, name, replicas, status=READY, labels_of_node=(), **metadata):
     wish = Requirements(players=4, by_pairing=True)
     made = api.put(RESOURCECLAIMTEMPLATES, template(Workload("games", "deployment", name), wish))
     claim = {"name": "bluetooth", "resourceClaimTemplateName": made["metadata"]["name"]}
     container = {"name": name, "resources": {"claims": [{"name": "bluetooth"}]}}
     pod = {"spec": {"resourceClaims": [claim], "containers": [container]}}
+    pod["spec"]["nodeSelector"] = dict(labels_of_node)
     spec = {"replicas": replicas, "template": pod}
     metadata |= {"name": name, "namespace": "games"}
     api.put(
@@ -119,6 +120,21 @@ async def test_the_page_asks_again_if_another_program_would_close(closed, api, f
     assert api.writes == []
 
 
+# The nodeSelector of the game -> what the page says before it closes Kodi.
+SELECTORS = [
+    ({}, "This closes kodi(?!.*cannot check)"),
+    ({"gpu": "yes"}, "This closes kodi.*cannot check beforehand"),
+    ({"kubernetes.io/hostname": "cellar"}, "game cannot start now"),
+]
+
+
+@pytest.mark.parametrize(("selector", "pattern"), SELECTORS)
+async def test_the_page_says_what_it_knows_about_the_node(closed, api, film, selector, pattern):
+    put_program(api, "game", 0, status={}, labels_of_node=selector)
+    browser = await closed.open()
+    assert re.search(pattern, (await browser.call("GET", PLAY)).page, re.DOTALL)
+
+
 OWNER = [{"kind": "Game", "name": "a", "controller": True}]
 FIXED = {
     "two replicas": {"replicas": 2},
@@ -181,6 +197,17 @@ async def test_a_restart_closes_a_revived_program_first_and_names_it(closed, api
     await browser.post(RESTART, closes=f"{GAME} {KODI}")
     await sees(browser, f"{RESTART}/result", "did not get")
     assert api.writes == [("scale", "Deployment", "kodi"), ("patch", "Deployment", "game")]
+
+
+async def test_a_running_game_does_not_hide_that_play_has_failed(closed, api, party):
+    put_program(api, "kodi", 1, status={})
+    claim = {"metadata": {"name": "waiting", "namespace": "games"}, "spec": {}}
+    claim["metadata"]["ownerReferences"] = [{"kind": "Pod", "name": "kodi-5d9f7c8b64-x7k2p"}]
+    api.put(RESOURCECLAIMS, claim)
+    browser = await closed.open()
+    await browser.post(PLAY, closes=f"{GAME} {KODI}")
+    put_program(api, "kodi", 1, status={})
+    await sees(browser, f"{PLAY}/result", "game was not restarted.*started kodi again")
 
 
 async def test_nothing_restarts_if_the_page_may_not_close_a_revived_program(closed, api, party):

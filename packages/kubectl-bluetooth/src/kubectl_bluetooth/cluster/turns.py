@@ -1,4 +1,4 @@
-"""Carries out the steps of `shared.diagnosis.turn` with kubectl, for every command."""
+"""Carries out the steps of `model.forecast.turn` with kubectl, for every command."""
 
 from __future__ import annotations
 

@@ -11,6 +11,7 @@ from ..cluster.workload_lookup import workload_and_devices
 from ..model.cluster import Cluster, Workload
 from ..model.forecast.forecast import forecast
 from ..model.forecast.missing_names import advice_without_missing
+from ..model.forecast.placement import command_to_keep
 from ..model.forecast.turn import Start, Turn, notes, to_go_back, to_play
 from ..model.programs import allocated_to, our_claims, program_of
 from ..model.text import readable
@@ -102,6 +103,9 @@ def _plays(
     has = allocated_to(now, program_of(now, workload))
     if missed and not any(controller.is_on for controller in has):
         terminal.say(readable(f"It did not get {missed[0]}, and has no controller that is on."))
+        if all(controller.node != missed[0].node for controller in has):
+            terminal.say(f"This command moves it to node {missed[0].node}, and keeps it there:")
+            terminal.say(f"    {command_to_keep(now, workload, missed[0].node)}")
         return False
     return True
 

@@ -12,11 +12,13 @@ from ...cluster.lookup import find
 from ...model.claims import selection_change
 from ...model.claims.selection import Selection
 from ...model.cluster import Cluster, Controller
+from ...model.finding import Finding
 from ...model.forecast.forecast import Forecast, forecast
 from ...model.forecast.shortage import wants
 from ...model.forecast.turn import Turn, advice, notes, to_restart
 from ...model.objects import Peripheral
-from ...model.programs import allocated_to, program_of, programs
+from ...model.programs import Program, allocated_to, program_of, programs
+from ...model.text import readable
 from ...problem import OK, UNFINISHED, Problem
 from ...terminal import Terminal
 
@@ -30,11 +32,12 @@ _RESTART_TIMEOUT = 120  # seconds
 def wait_for_inputs(kubectl: Kubectl, paired: Peripheral) -> Peripheral:
     """Poll a newly paired device until its input classes, such as joystick, are known. Return it.
 
-    The wait ends early if the device is not connected, or if the operator reports a fault.
+    The wait ends early if the device is not connected, or if the operator misses its input nodes.
+    The condition Stable does not end it, because it can be left over from an earlier pairing.
     """
     end = time.monotonic() + _KIND_KNOWN_WITHIN
     while not paired.inputs and paired.connected.status == "True" and time.monotonic() < end:
-        if failure_of(paired):
+        if paired.ready.reason == "InputNodeMissing":
             break
         time.sleep(_INTERVAL)
         paired = find(kubectl, paired.name)
@@ -126,6 +129,11 @@ def _suggest_use(
     for program in programs(cluster):
         if not (program.templates and program.item and controller):
             continue
+        if wants(cluster, program, controller) and (found := _obstacle_to(cluster, program)):
+            terminal.say(f"{program.workload} cannot start with it. {readable(found.text)}")
+            if found.command:
+                terminal.say(f"    {found.command}")
+            continue
         before = Selection.of(program.templates[0])
         if wants(cluster, program, controller) and not allocated_to(cluster, program):
             terminal.say(f"{program.workload} takes it when its pod starts.")
@@ -139,6 +147,11 @@ def _suggest_use(
     for_deployment, _ = commands_for(paired, kubectl.namespace)
     for line in for_deployment:
         terminal.say(line)
+
+
+def _obstacle_to(cluster: Cluster, program: Program) -> Finding | None:
+    """Return why the next pod of a workload could not start even if all controllers were on."""
+    return forecast(cluster.switched_on, program).obstacle
 
 
 def _restart(

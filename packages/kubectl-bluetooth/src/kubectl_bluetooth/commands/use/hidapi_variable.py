@@ -1,6 +1,6 @@
 """Sets SDL_JOYSTICK_HIDAPI=0 in a privileged container, and removes it when it is not needed.
 
-`shared.diagnosis.privilege` explains why. An annotation of the workload records that `use` has set
+`model.diagnosis.privilege` explains why. An annotation of the workload records that `use` has set
 the variable, so that a value of the user is never changed.
 """
 

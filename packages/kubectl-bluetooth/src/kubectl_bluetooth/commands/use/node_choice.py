@@ -9,7 +9,7 @@ from __future__ import annotations
 from ...cluster.kubectl import Object
 from ...model.cluster import Cluster, annotations_of
 from ...model.forecast.forecast import Forecast
-from ...model.forecast.placement import HOSTNAME, hostname_of
+from ...model.forecast.placement import HOSTNAME, command_to_keep, hostname_of
 from ...model.objects import GROUP
 from ...terminal import Terminal
 
@@ -35,10 +35,9 @@ def ask(terminal: Terminal, found: Forecast, node: str) -> bool:
 
 def advice(now: Cluster, found: Forecast, node: str) -> list[str]:
     """Return the lines that tell a user, who could not be asked, how to keep a workload."""
-    selector = {"spec": {"nodeSelector": {HOSTNAME: hostname_of(now, node)}}}
     return [
         f"{_warning(found)} To keep it on {node}, run:",
-        f"    {found.program.workload.patch_command(selector)}",
+        f"    {command_to_keep(now, found.program.workload, node)}",
     ]
 
 

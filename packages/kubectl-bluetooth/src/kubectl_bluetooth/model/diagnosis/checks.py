@@ -36,7 +36,7 @@ from ..workloads import OWN_CLAIM
 from . import mount_collisions, waiting
 from .annotation_mistakes import misplaced, mistakes
 from .containers import not_running
-from .input_reader import likely_readers
+from .input_reader import likely_readers, named_after
 from .mount_collisions import Collision
 
 
@@ -52,6 +52,7 @@ class Stage(Enum):
     RUNNING = auto()  # that container is running
     NEXT_START = auto()  # the next pod would find the controller again
     BEST_CONTROLLERS = auto()  # a restart would not get more or better controllers
+    READER = auto()  # no other container seems to be the one that reads input
 
 
 @dataclass(frozen=True)
@@ -67,10 +68,10 @@ class Diagnosis:
     def can_play(self) -> bool:
         """Whether the checks have found nothing that keeps the workload from using controllers now.
 
-        This is also true if only its next start would fail, or if a restart would get it better
-        controllers.
+        This is also true if only its next start would fail, if a restart would get it better
+        controllers, or if it is only a guess that the claim is in the wrong container.
         """
-        return self.step in (Stage.NEXT_START, Stage.BEST_CONTROLLERS, None)
+        return self.step in (Stage.NEXT_START, Stage.BEST_CONTROLLERS, Stage.READER, None)
 
 
 def diagnose(cluster: Cluster, program: Program) -> Diagnosis | None:
@@ -261,8 +262,8 @@ def _creation(cluster: Cluster, program: Program) -> Iterator[Finding]:
 def _container(cluster: Cluster, program: Program) -> Iterator[Finding]:
     """Yield a finding for each of a workload's claims for controllers that no container uses.
 
-    The claim that `kubectl bluetooth use` or a pod's annotation adds is also reported if it seems
-    to have gone to a sidecar instead of the main container.
+    The claim that `kubectl bluetooth use` or a pod's annotation adds is also reported if it has
+    gone to a sidecar instead of the container that is named after the workload.
     """
     for pod, claim in _claims(cluster, program.all_pods):
         holders = [container["name"] for container in containers_with(pod, claim.name)]
@@ -271,16 +272,30 @@ def _container(cluster: Cluster, program: Program) -> Iterator[Finding]:
             repair = use_again(program) if claim.name == OWN_CLAIM else ""
             yield Finding("problem", text, repair or f"kubectl edit {program.workload.arguments}")
         elif claim.name == OWN_CLAIM:
-            yield from _sidecar(program, pod, holders)
+            names = [container["name"] for container in pod["spec"]["containers"]]
+            yield from _sidecar(program, pod, named_after(program.workload, names), "problem")
 
 
-def _sidecar(program: Program, pod: Object, holders: Sequence[str]) -> Iterator[Finding]:
+def _reader(cluster: Cluster, program: Program) -> Iterator[Finding]:
+    """Yield a warning if a mount or a usual name suggests another container for the claim.
+
+    The workload may work all the same: a sidecar such as lircd can read devices of its own.
+    """
+    for pod, claim in _claims(cluster, program.all_pods):
+        if claim.name == OWN_CLAIM:
+            likely = likely_readers(program.workload, pod["spec"])
+            yield from _sidecar(program, pod, likely, "warning")
+
+
+def _sidecar(
+    program: Program, pod: Object, likely: Sequence[str], status: Status
+) -> Iterator[Finding]:
     """Yield a finding if the claim seems to have gone to a sidecar instead of the main container.
 
     That is the case if the first container received the claim only because the user named no
-    container, while the mounts or the name of another container show that it reads the input.
-    `holders` are the names of the containers that use the claim.
+    container, and is not among the containers that are `likely` to read the input.
     """
+    holders = [container["name"] for container in containers_with(pod, OWN_CLAIM)]
     names = [container["name"] for container in pod["spec"]["containers"]]
     annotations = annotations_of(pod)
     stated = {annotations.get(DEFAULT_CONTAINER), program.stated_container}
@@ -288,14 +303,13 @@ def _sidecar(program: Program, pod: Object, holders: Sequence[str]) -> Iterator[
     # annotation shows a deliberate choice only on a workload that `use` has not changed.
     if not program.templates:
         stated.add(annotations.get(CONTAINER_ANNOTATION))
-    likely = likely_readers(program.workload, pod["spec"])
     if holders != names[:1] or names[0] in stated or not likely or names[0] in likely:
         return
     meant = likely[0]
     text = f"Its container {names[0]} has the controllers, and not the container {meant}."
     annotation = {"metadata": {"annotations": {CONTAINER_ANNOTATION: meant}}}
     command = use_again(program, "--container", meant) or program.workload.patch_command(annotation)
-    yield Finding("problem", f"{text} If {names[0]} is right, name it in this command:", command)
+    yield Finding(status, f"{text} If {names[0]} is right, name it in this command:", command)
 
 
 def _device_files(cluster: Cluster, program: Program) -> Iterator[Finding]:
@@ -485,4 +499,5 @@ _CHECKS: dict[Stage, Callable[[Cluster, Program], Iterator[Finding]]] = {
     Stage.RUNNING: _running,
     Stage.NEXT_START: _next_start,
     Stage.BEST_CONTROLLERS: _best_controllers,
+    Stage.READER: _reader,
 }

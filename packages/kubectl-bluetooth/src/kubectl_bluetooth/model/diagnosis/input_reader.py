@@ -18,7 +18,7 @@ def likely_readers(workload: Workload, spec: Object) -> list[str]:
     containers = running_containers(spec)
     mounting = [found["name"] for found in containers if _reaches_input(spec, found)]
     names = mounting or [container["name"] for container in containers]
-    named = _named_after(workload, names) or [name for name in _USUAL_NAMES if name in names]
+    named = named_after(workload, names) or [name for name in _USUAL_NAMES if name in names]
     return named[:1] or mounting
 
 
@@ -45,7 +45,7 @@ def _reaches_input(spec: Object, container: Object) -> bool:
     return mounts_input(spec, container) or has_udev
 
 
-def _named_after(workload: Workload, names: Sequence[str]) -> list[str]:
+def named_after(workload: Workload, names: Sequence[str]) -> list[str]:
     """Return the container names that match the workload's name, the longest first.
 
     Helm puts the name of the release first, so the workload `home-kodi` also matches `kodi`.

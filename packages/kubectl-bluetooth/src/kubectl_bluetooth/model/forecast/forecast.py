@@ -200,12 +200,20 @@ class _Search:
         return pods, on > 0, healthy > 0, node in self._own_nodes, on, healthy, -len(stopped)
 
     def _fewest_holders(self, node: str) -> list[Workload]:
-        """Return the workloads that have to stop for the best result on a node, and no others."""
+        """Return the workloads that have to stop for the best result on a node, and no others.
+
+        A further controller that is off is no reason to end a program.
+        """
+
+        def worth(stopped: Collection[Workload]) -> tuple[int, int, bool]:
+            pods, on, healthy = self._worth(node, stopped)
+            return pods, on, healthy > 0
+
         stopped = sorted({user for users in self._users.values() for user in users})
-        most = self._worth(node, stopped)
+        most = worth(stopped)
         for spared in list(stopped):
             others = [workload for workload in stopped if workload != spared]
-            if self._worth(node, others) >= most:
+            if worth(others) >= most:
                 stopped = others
         return stopped
 

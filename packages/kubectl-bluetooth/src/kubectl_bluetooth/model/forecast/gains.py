@@ -50,7 +50,8 @@ def improvements(
     `free` names the controllers that no other workload has.
     """
     held = allocated_to(cluster, program)
-    for node in sorted({controller.node for controller in held}):
+    # A running pod stays on a node that is cordoned, but its successor cannot go there.
+    for node in sorted({controller.node for controller in held} & set(demand.nodes)):
         has = [controller for controller in held if controller.node == node]
         replicas = sum(pod["spec"].get("nodeName") == node for pod in program.pods)
         pods = demand.pods(node, free, max(replicas, 1), stays_on_node=True)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from ..cluster import Cluster
+from ..cluster import Cluster, Workload
 from ..finding import Finding
 from ..managers import source_of
 from ..objects import Object
@@ -23,10 +23,6 @@ def possible_nodes(cluster: Cluster, program: Program) -> list[str]:
         return []
     spec = program.model_pod["spec"]
     nodes = sorted({controller.node for controller in cluster.controllers})
-    # The web page cannot read the labels of nodes. The hostname is nearly always the node's name.
-    hostname = spec.get("nodeSelector", {}).get(HOSTNAME)
-    if not cluster.nodes and hostname in nodes:
-        return [hostname]
     return [node for node in nodes if obstacle(cluster, spec, node) is None]
 
 
@@ -34,6 +30,12 @@ def hostname_of(cluster: Cluster, node: str) -> str:
     """Return the value of a node's label kubernetes.io/hostname, or else the node's name."""
     labels = cluster.nodes.get(node, {}).get("metadata", {}).get("labels", {})
     return str(labels.get(HOSTNAME, node))
+
+
+def command_to_keep(cluster: Cluster, workload: Workload, node: str) -> str:
+    """Return the command after which the pods of a workload run only on this node."""
+    selector = {HOSTNAME: hostname_of(cluster, node)}
+    return workload.patch_command({"spec": {"nodeSelector": selector}})
 
 
 def bypass(cluster: Cluster, program: Program, spec: Object) -> Finding | None:
@@ -65,20 +67,21 @@ def obstacle_on_all(cluster: Cluster, spec: Object, nodes: Collection[str]) -> F
 def obstacle(cluster: Cluster, spec: Object, node: str) -> Finding | None:
     """Return a finding if a pod's nodeSelector excludes a node, or if the node is cordoned.
 
-    `spec` is the spec of the pod. The result is None if the user may not read the Node.
+    `spec` is the spec of the pod. For a user who may not read the Node, such as the web page, only
+    the label kubernetes.io/hostname counts. The kubelet sets it to the name of the node, unless a
+    cloud provider names the node.
     """
-    if node not in cluster.nodes:
-        return None
-    labels = cluster.nodes[node]["metadata"].get("labels", {})
+    known = cluster.nodes.get(node, {})
+    labels = known["metadata"].get("labels", {}) if known else {HOSTNAME: node}
     for key, value in spec.get("nodeSelector", {}).items():
-        if labels.get(key) != value:
+        if labels.get(key) != value and (known or key == HOSTNAME):
             text = (
                 f"It has to run where its controllers are, on node {node}, but its nodeSelector"
                 f" asks for {key}={value}. Change the selector, or pair a controller with a node"
                 " that has this label."
             )
             return Finding("problem", text, "kubectl get nodes --show-labels")
-    if cluster.nodes[node].get("spec", {}).get("unschedulable") and not _tolerates_cordon(spec):
+    if known.get("spec", {}).get("unschedulable") and not _tolerates_cordon(spec):
         text = f"It has to run where its controllers are, but node {node} is cordoned."
         return Finding("problem", text, f"kubectl uncordon {node}")
     return None

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import json
 import os
-from dataclasses import replace
+from dataclasses import fields, replace
 from pathlib import Path
 
 import pytest
-from draplugin import ClaimRef, DeviceNode, Mount, Prepared, PreparedClaim, cdi
+from draplugin import ClaimRef, DeviceNode, Hook, Mount, NetDevice, Prepared, PreparedClaim, cdi
 
 from .builders import ref
 
@@ -94,6 +94,19 @@ def test_the_file_has_the_format_of_the_specification(store: cdi.Store) -> None:
 def test_a_claim_is_read_as_it_was_written(store: cdi.Store, device: Prepared) -> None:
     store.write(ref(), [device])
     assert list(store.claims()) == [PreparedClaim(ref(), (device,))]
+    assert store.read(ref().uid) == PreparedClaim(ref(), (device,))
+
+
+def test_every_field_but_the_status_is_stored(store: cdi.Store) -> None:
+    device = replace(
+        PAD,
+        admin_access=True,
+        hooks=(Hook("createContainer", "/bin/true", ("true",), {"A": "b"}),),
+        additional_gids=(44,),
+        net_devices=(NetDevice("eth1", "net1"),),
+    )
+    assert [field.name for field in fields(device) if not getattr(device, field.name)] == ["status"]
+    store.write(ref(), [device])
     assert store.read(ref().uid) == PreparedClaim(ref(), (device,))
 
 

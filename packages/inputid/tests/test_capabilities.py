@@ -15,13 +15,13 @@ from inputid import Capabilities, bitmap, classes, properties
 int32 = st.integers(-(1 << 31), (1 << 31) - 1)
 axis = st.none() | st.tuples(int32, int32, int32)
 id16 = st.integers(0, 0xFFFF)
-capabilities = st.builds(
-    Capabilities,
+FIELDS = {
     **{name: st.integers(0, (1 << width) - 1) for name, width in bitmap.WIDTHS.items()},
     **dict.fromkeys(("bustype", "vendor", "product", "version"), id16),
-    x=axis,
-    y=axis,
-)
+    "x": axis,
+    "y": axis,
+}
+capabilities = st.builds(Capabilities, **FIELDS)
 
 GAMEPAD = Capabilities(
     ev=0xB,
@@ -179,3 +179,7 @@ def test_an_axis_beyond_32_bits_is_refused() -> None:
 
 def test_repr_omits_empty_fields() -> None:
     assert repr(Capabilities(ev=1, x=(0, 1, 2))) == "Capabilities(ev=0x1, x=(0, 1, 2))"
+
+
+def test_the_round_trips_use_every_field() -> None:
+    assert set(FIELDS) == set(Capabilities.__slots__)

@@ -4,6 +4,7 @@ from dataclasses import MISSING, fields
 
 from bluetooth_operator.bonds.ledger_file import LedgerFile
 from bluetooth_operator.claims.parameters import AxisFilter, Lights, Parameters
+from bluetooth_operator.kinds.bond_secret import StoredBond, parse_secret, secret_manifest
 from bluetooth_operator.kinds.ledger import Ledger, PairingRecord, StoredPairing, digests
 from draplugin.parameters import decode
 
@@ -46,3 +47,22 @@ def test_every_field_of_the_ledger_is_stored(tmp_path):
     assert with_defaults(ledger, stored, record) == []
     LedgerFile(tmp_path).write(ledger)
     assert LedgerFile(tmp_path).value == ledger
+
+
+def test_every_field_of_a_bond_is_stored_in_its_secret():
+    bond = StoredBond(
+        RADIO,
+        PAD,
+        ON_DISK,
+        namespace="games",
+        request="uid",
+        pairing=7,
+        is_blocked=True,
+        held="0123abcd",
+        first_paired_at="2020-01-01T00:00:00Z",
+    )
+    # The relay converts snapshots, and the encryption adds the key. The rest is found at reading.
+    assert with_defaults(bond) == ["snapshots", "key", "problem", "refusal", "remedy", "version"]
+    secret = secret_manifest(bond, "bluetooth-system")
+    secret["metadata"]["resourceVersion"] = "8"
+    assert parse_secret(secret) == bond

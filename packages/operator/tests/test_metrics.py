@@ -259,3 +259,17 @@ async def test_the_version_of_kubernetes_is_the_last_answer_of_the_server(build,
     metrics.observing(lambda: build.world(kubernetes=version.value))()
     assert scraped(metrics, "bluetooth_kubernetes_minor_version") == {(): expected}
     assert version.has_answered is bool(expected)
+
+
+@pytest.mark.looptime
+@pytest.mark.parametrize(
+    ("status", "times", "has_answered"), [(502, 10, True), (503, 3, False), (0, 30, False)]
+)
+async def test_a_version_that_a_proxy_hides_counts_as_unknown(status, times, has_answered):
+    api = AsyncMock()
+    errors = [Unavailable("no", status=status)] * times
+    api.server_version.side_effect = [*errors, asyncio.CancelledError]
+    version = ServerVersion(api, lambda: None)
+    with pytest.raises(asyncio.CancelledError):
+        await version.run()
+    assert (version.value, version.has_answered) == (None, has_answered)

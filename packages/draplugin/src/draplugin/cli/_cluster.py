@@ -12,6 +12,7 @@ from typing import Any
 from draplugin import kube
 from draplugin.api.versions import GROUP
 from draplugin.cel import Version
+from draplugin.cel.environment import NEWEST
 from draplugin.kube import Api, ApiError, Forbidden, NotConfigured, NotFound, Resource
 from draplugin.kube._config_files import paths
 
@@ -60,7 +61,7 @@ async def _read(kubeconfig: str | None, context: str | None, namespace: str | No
         context = context or ""
     async with await Api.connect(kubeconfig, context=context) as api:
         print(f"draplugin: reading {clean(api.origin)}", file=sys.stderr)
-        reading = Reading(namespace or api.namespace, await api.server_version())
+        reading = Reading(namespace or api.namespace, await _version(api))
         for resource in (kube.DEVICECLASSES, kube.RESOURCESLICES):
             reading.objects += await api.list(resource)
         for resource in (kube.RESOURCECLAIMS, kube.RESOURCECLAIMTEMPLATES, kube.PODS):
@@ -72,6 +73,14 @@ async def _read(kubeconfig: str | None, context: str | None, namespace: str | No
             await _add_all(api, _RULES, reading)
         _complete_rules(reading)
     return reading
+
+
+async def _version(api: Api) -> Version:
+    """Return the release of the cluster, or the default release if a proxy hides /version."""
+    try:
+        return await api.server_version()
+    except (Forbidden, NotFound):
+        return NEWEST
 
 
 def _complete_rules(reading: Reading) -> None:

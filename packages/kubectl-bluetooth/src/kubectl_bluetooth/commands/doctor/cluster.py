@@ -356,7 +356,7 @@ def _conditions(kind: str, item: Object, served: Collection[str] | None) -> Iter
 
 
 def _cannot_connect(item: Object) -> bool:
-    """Return whether a ready Peripheral has a lasting fault, which `commands.doctor.devices` reports."""
+    """Return whether a ready Peripheral has a lasting fault, which `devices.py` reports."""
     found = verdict(Peripheral.parse(item))
     return found is not None and found.status == "problem"
 

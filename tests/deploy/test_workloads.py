@@ -246,9 +246,7 @@ def test_beside_a_gpu_the_printed_patch_works_with_kustomize_and_use_says_what_a
     home.apply(item)
     home.publish(on="hand")
     printed = home.plugin("use", "game", "-o=yaml")
-    patch = re.search(r"(?ms)^# apiVersion: apps/v1.*", printed)[0]
-    lines = (line[2:] for line in patch.splitlines() if line.startswith("# "))
-    (tmp_path / "patch.yaml").write_text("\n".join(lines))
+    (tmp_path / "patch.yaml").write_text("\n".join(re.findall("(?m)^#   (.*)", printed)))
     (tmp_path / "game.yaml").write_text(json.dumps(item))
     (tmp_path / "kustomization.yaml").write_text(
         "{resources: [game.yaml], patches: [{path: patch.yaml}]}"

@@ -178,8 +178,8 @@ async def returns_a_common_cdi_id() -> AsyncIterator[DriverFactory]:
 async def returns_devices_only_once() -> AsyncIterator[DriverFactory]:
     original, seen = ClaimService._prepare, set[str]()
 
-    async def once(self: ClaimService, ref: ClaimRef) -> tuple[wire.PreparedDevice, ...]:
-        result = await original(self, ref)
+    async def once(self, ref, **options):
+        result = await original(self, ref, **options)
         if ref.uid in seen:
             return ()
         seen.add(ref.uid)
@@ -193,9 +193,9 @@ async def returns_devices_only_once() -> AsyncIterator[DriverFactory]:
 async def returns_cached_results() -> AsyncIterator[DriverFactory]:
     original, cache = ClaimService._prepare, dict[str, tuple[wire.PreparedDevice, ...]]()
 
-    async def cached(self: ClaimService, ref: ClaimRef) -> tuple[wire.PreparedDevice, ...]:
+    async def cached(self, ref, **options):
         if ref.uid not in cache:
-            cache[ref.uid] = await original(self, ref)
+            cache[ref.uid] = await original(self, ref, **options)
         return cache[ref.uid]
 
     with mock.patch.object(ClaimService, "_prepare", cached):

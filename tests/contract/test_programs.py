@@ -72,7 +72,7 @@ async def test_the_entries_and_names_of_two_claims_in_one_container_add_up(
     await wait_for_line(both, "^listed")
     assert found(both, "^by-request/(.*)") == {
         *("controller/key", "controller/mouse"),
-        *("player1/joystick", "player1/accelerometer", "player1/touchpad"),
+        *("player1/joystick", "player1/js", "player1/accelerometer", "player1/touchpad"),
     }
     events, (joystick,) = found(both, r"^event(\d+)"), found(both, r"^js(\d+)")
     assert len(events) == 4

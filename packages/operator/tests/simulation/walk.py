@@ -423,7 +423,7 @@ class Walk:
         self.guard.check()
         await self._evict()
         # A radio that is still blocked must not delay a deletion.
-        assert not self._unexplained_deletions()
+        assert not (deleted := self._unexplained_deletions()), deleted
         for node in self.fleet.nodes:
             for radio in list(node.bluetoothd.blocked):
                 node.bluetoothd.unblock(radio)
@@ -477,7 +477,7 @@ class Walk:
             for node in self.fleet.nodes:
                 node.network.errors.clear()
             await asyncio.sleep(SETTLE)
-            assert not self._unexplained_deletions()
+            assert not (deleted := self._unexplained_deletions()), deleted
 
     async def _check_that_all_can_be_unpaired(self) -> None:
         """Whatever has happened, a deletion ends, even if rfkill then blocks the radio."""

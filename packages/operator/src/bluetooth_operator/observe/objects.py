@@ -73,6 +73,8 @@ class Objects:
         }
         self._watches: dict[Selection, tuple[Reflector, asyncio.Task[None]]] = {}
         self._radios: Set[Address] = frozenset()
+        # Whether the Peripherals of this node have to be listed, to find radios without an Adapter.
+        self._seeks_radios = True
         self.listed = False
 
     def read(
@@ -91,15 +93,15 @@ class Objects:
         paired. With `whole`, the objects of all nodes are included. `kept` are the bonds on this
         node's disk, and `identities` the radios whose identity keys are on that disk.
         """
-        # Peripherals are watched by their node only at the start. Later each change would arrive
-        # twice, because they are also watched by their radio.
-        kinds = (ADAPTERS,) if self.listed else (ADAPTERS, PERIPHERALS)
+        # Peripherals are watched by their node only until their radios are known. Later each change
+        # would arrive twice, because they are also watched by their radio.
+        kinds = (ADAPTERS, PERIPHERALS) if self._seeks_radios else (ADAPTERS,)
         of_node = [on_node(kind, self._node) for kind in kinds]
         known = self._values([*of_node, *_of_radios(self._radios)])
         radios = {*present, *last_seen_on(self._node, known)}
-        # At the start no radio is dropped from the watches, because its Adapter can show that the
+        # Until then no radio is dropped from the watches, because its Adapter can show that the
         # node in the status of a Peripheral is outdated.
-        self._radios = radios if self.listed else radios | set(self._radios)
+        self._radios = radios | set(self._radios) if self._seeks_radios else radios
         own = _of_radios(self._radios)
         # The devices of a radio that is still being listed get no watches by name yet, because that
         # list will contain most of their objects. They count as unread until then.
@@ -111,7 +113,9 @@ class Objects:
         mine = [*of_node, *own, *(selection for _, selection in named), *self._ahead_of(own)]
         mine += (selection for radio in sorted(identities) for selection in of_identity(radio))
         self._watch({*mine, *extra})
-        self.listed = self.listed or self._are_synced(mine)
+        if self._are_synced(mine):
+            self.listed = True
+            self._seeks_radios = False
         if not self.listed:
             return None
         listed = frozenset(self._radios) - late
@@ -184,9 +188,18 @@ class Objects:
                 page_size=TENANT_PAGE_SIZE if resource is PAIRINGREQUESTS else None,
             )
             reflector.subscribe(lambda _: self._changed())
-            reflector.subscribe_to_lists(self._changed)
+            is_of_node = selection == on_node(ADAPTERS, self._node)
+            reflector.subscribe_to_lists(self._seek_radios if is_of_node else self._changed)
             task = asyncio.create_task(reflector.run(), name=f"watch of {resource.plural}")
             self._watches[selection] = reflector, task
+
+    def _seek_radios(self) -> None:
+        """Look for this node's Peripherals again, because its Adapters had to be listed again.
+
+        A restore of the datastore can bring back a Peripheral of a radio that is no longer watched.
+        """
+        self._seeks_radios = True
+        self._changed()
 
     def _are_synced(self, selections: Iterable[Selection]) -> bool:
         return all(

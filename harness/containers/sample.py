@@ -8,6 +8,7 @@ import re
 import subprocess
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -59,10 +60,17 @@ def run(
     container = Daemon(sample, [*TERMINAL, "runc", "run", "--bundle", str(logs), sample], logs)
     container.launch()
     try:
+        container.wait_until(partial(_has_started, sample), "its start")
         yield container
     finally:
         subprocess.run(["runc", "delete", "--force", sample], check=True)
         container.kill()
+
+
+def _has_started(name: str) -> bool:
+    """Return whether runc has started a container. Before that, `runc exec` fails."""
+    state = subprocess.run(["runc", "state", name], capture_output=True, text=True, check=False)
+    return state.returncode == 0 and json.loads(state.stdout)["status"] == "running"
 
 
 def _configure(

@@ -53,6 +53,7 @@ async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
     values = {
         **dict.fromkeys(("namespace", "facts.namespace"), NAMESPACE),
         **dict.fromkeys(("device.dashes", "allocation.device"), gamepad.name),
+        "controller.name": gamepad.name,
         **dict.fromkeys(("radio.address.dashes", "address.dashes"), gamepad.adapter),
         "adapters[0].name": gamepad.adapter,
         "world.node": gamepad.node,
@@ -91,6 +92,8 @@ async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
         line = line.replace(f"peripheral {RELAY}", f"peripheral {gamepad.name}")
         if command.endswith("/radio-"):  # it would end the operator's pod
             line += " --dry-run=server"
+        elif command.startswith("kubectl create -f "):  # it is advised for a missing object
+            line = f"{line.replace('create', 'delete', 1)} && {line}"
         elif command.startswith("bluezclient "):
             line = in_operator + line
         done = await asyncio.to_thread(

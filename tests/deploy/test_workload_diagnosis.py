@@ -545,7 +545,7 @@ def has_its_new_pod(deployment):
 
 def as_parameter(mishap):
     """An annotation on a pod only becomes a claim through a MutatingAdmissionPolicy."""
-    needs_policy = mishap.happen in (annotation_went_to_the_sidecar, annotation_with_a_mount)
+    needs_policy = mishap.happen.__name__.startswith("annotation_")
     marks = [pytest.mark.newer_kubernetes("MutatingAdmissionPolicy")] if needs_policy else []
     return pytest.param(mishap, id=mishap.happen.__name__, marks=marks)
 

@@ -182,7 +182,8 @@ async def deploy(game, pad, **changes):
     template = {"metadata": {"labels": labels}, "spec": spec}
     body = {"selector": {"matchLabels": labels}, "template": template}
     metadata = {"name": "game", "namespace": game.room}
-    await game.client.apply(DEPLOYMENTS, {"metadata": metadata, "spec": body})
+    # With another manager, `use` would warn that this tool can undo its change.
+    await game.client.apply(DEPLOYMENTS, {"metadata": metadata, "spec": body}, manager="kubectl")
 
 
 async def test_a_toleration_that_runs_out_makes_one_pod_which_waits(game, stage, pads):

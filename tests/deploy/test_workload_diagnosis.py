@@ -24,6 +24,7 @@ from harness.waiting import wait_until
 from .test_workloads import (  # noqa: F401 - home and nodes are fixtures
     DRIVER,
     NAMES,
+    NEEDS_POLICY,
     home,
     nodes,
     pod_with,
@@ -544,10 +545,9 @@ def has_its_new_pod(deployment):
 
 
 def as_parameter(mishap):
-    """An annotation on a pod only becomes a claim through a MutatingAdmissionPolicy."""
-    needs_policy = mishap.happen.__name__.startswith("annotation_")
-    marks = [pytest.mark.newer_kubernetes("MutatingAdmissionPolicy")] if needs_policy else []
-    return pytest.param(mishap, id=mishap.happen.__name__, marks=marks)
+    name = mishap.happen.__name__
+    marks = [NEEDS_POLICY] if name.startswith("annotation_") else []
+    return pytest.param(mishap, id=name, marks=marks)
 
 
 @pytest.mark.parametrize("mishap", [as_parameter(mishap) for mishap in MISHAPS])

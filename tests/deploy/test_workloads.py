@@ -33,6 +33,8 @@ from .conftest import APPLY
 from .test_chart import helm
 
 pytestmark = [pytest.mark.api, pytest.mark.timeout(600)]
+# The annotation of a pod only becomes a claim through such a policy.
+NEEDS_POLICY = pytest.mark.newer_kubernetes("MutatingAdmissionPolicy")
 
 DRIVER, ANYWHERE = "bluetooth.liken.sh", [{"operator": "Exists"}]
 GAMEPAD = {"input": True, "joystick": True, "inputKind": "gamepad"}
@@ -261,7 +263,7 @@ def test_beside_a_gpu_the_printed_patch_works_with_kustomize_and_use_says_what_a
     assert "takes the controllers away" in home.plugin("use", "game", "--dry-run")
 
 
-@pytest.mark.newer_kubernetes("MutatingAdmissionPolicy")
+@NEEDS_POLICY
 @pytest.mark.parametrize(("named", "holder"), [("x11", "x11"), ("setup", "main"), ("", "main")])
 def test_the_annotation_can_name_a_sidecar_but_no_init_container_that_ends(home, named, holder):
     initial = [
@@ -384,7 +386,7 @@ def test_a_strategy_that_the_chart_sets_does_not_outlast_an_upgrade(
     )
 
 
-@pytest.mark.parametrize("way", ["annotation", "own fields"])
+@pytest.mark.parametrize("way", [pytest.param("annotation", marks=NEEDS_POLICY), "own fields"])
 @pytest.mark.parametrize("program", ["helm", "helm 3"])
 def test_the_claim_and_the_strategy_outlast_an_upgrade_of_a_new_chart(
     home, kubectl, tmp_path, request, program, way
@@ -406,6 +408,7 @@ def test_the_claim_and_the_strategy_outlast_an_upgrade_of_a_new_chart(
     home.wait_for("drawer", "hand")
 
 
+@pytest.mark.newer_kubernetes("a scheduler that prefers the node with a claim's first alternative")
 @pytest.mark.parametrize(("players", "expected"), [("1", ["hand"]), ("4", ["drawer", "friend"])])
 def test_of_two_nodes_use_takes_that_with_the_pad_that_is_on_or_with_most(home, players, expected):
     home.publish(off="drawer friend", node="attic")
@@ -528,6 +531,7 @@ def test_the_presets_work_with_an_operator_of_0_3_0(home, monkeypatch):
     assert '"paired"' not in json.dumps(home.items("resourceclaimtemplates")[0]["spec"])
 
 
+@NEEDS_POLICY
 def test_doctor_names_each_other_cause(home, kubectl):
     home.publish(on="hand", off="remote", taints=[NO_INPUT_NODE | {"value": "toleration-expired"}])
     limited = sample("gamepad/deviceclass.yaml")
@@ -563,6 +567,7 @@ def test_doctor_names_each_other_cause(home, kubectl):
     kubectl("delete", "deviceclass", "game", "gamepad")
 
 
+@NEEDS_POLICY
 @pytest.mark.parametrize(
     ("annotations", "spec", "container"),
     [

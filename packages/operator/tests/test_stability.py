@@ -7,17 +7,19 @@ from bluetooth_operator.plan.claims.resource_slice import devices
 from bluetooth_operator.world import MissingInputNode
 from bluezclient import Link, Reason
 
-from .conftest import NOW, REMOTE_NODE
+from .conftest import INFO, NOW, REMOTE_NODE
 from .test_peripherals import status_of
 
 XBOX = {"name": "Xbox Wireless Controller", "modalias": "usb:v045Ep0B13d0501"}
 CLONE = {"name": "Pro Controller", "modalias": "usb:v057Ep2009d0001", "class_of_device": 0x2508}
 
 
-def world_of(build, device, *, on_for=None, flapping=False, has_nodes=True, status=None, **more):
+def world_of(
+    build, device, *, on_for=None, flapping=False, has_nodes=True, status=None, bond=None, **more
+):
     """`on_for` is the number of seconds for which the pad has been connected."""
     is_on = on_for is not None
-    cluster = build.cluster(bonds=[build.stored()], peripherals=[build.peripheral_object()])
+    cluster = build.cluster(bonds=[bond or build.stored()], peripherals=[build.peripheral_object()])
     mirrors = [build.mirror(connected=is_on)] * has_nodes
     world = build.world(
         device=build.pad(connected=is_on, **device),
@@ -70,6 +72,14 @@ def test_only_a_minute_with_input_nodes_ends_the_fault(build, on_for, has_nodes,
     before = status_of(world_of(build, XBOX, flapping=True))
     world = world_of(build, XBOX, on_for=on_for, has_nodes=has_nodes, status=before)
     assert (fault_in(status_of(world)) is not None) is stays
+
+
+def test_short_connections_after_an_interrupted_pairing_are_no_fault_of_the_pad(build):
+    info = INFO + b"\nSupportedTechnologies=BR/EDR;\n[LinkKey]\nKey=" + b"A" * 32
+    unread = build.stored(files={"info": info})
+    status = status_of(world_of(build, {}, flapping=True, has_nodes=False, bond=unread))
+    assert fault_in(status) is None
+    assert "were read. Pair it again" in status.conditions[0].message
 
 
 def test_a_remote_may_make_short_connections(build):

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bluezclient import Address, DeviceDescription, classify
-from bluezclient.storage import Bond
 from inputid.codes import EV_ABS, EV_KEY, EV_REL, EV_SW
 from uinputrelay import NodeState
 from uinputrelay.model import MAX_PERIPHERALS
@@ -16,7 +15,7 @@ from ...world import World
 from ..controllers.cable import usb_cable_message
 from ..controllers.controller import Controller, is_connected
 from ..controllers.descriptions import description_of
-from ..controllers.missing_input_node import lacks_input_node
+from ..controllers.missing_input_node import lacks_input_node, lacks_service_records
 from ..controllers.stability import stability
 from .device_limit import relayed_devices
 from .eviction_after_device_change import reason_to_evict
@@ -83,7 +82,7 @@ def _why_no_node(world: World, controller: Controller) -> str:
         return fault.message
     if is_connected(world, controller):
         return "The device has no device files yet. They appear a few seconds after the pairing."
-    if _lacks_service_records(controller):
+    if lacks_service_records(controller):
         return "The pairing ended before the services of the device were read. Pair it again."
     return "The buttons of the device are not known yet. Switch the device on once."
 
@@ -110,19 +109,6 @@ def _is_not_an_input_device(world: World, controller: Controller) -> bool:
         classify.is_input_device(known.class_of_device, known.appearance, known.uuids)
         for known in (bond, description_of(controller))
     )
-
-
-def _lacks_service_records(controller: Controller) -> bool:
-    """Return whether the service discovery of a BR/EDR input device has not finished.
-
-    bluetoothd cancels the discovery when the caller of Pair exits (src/device.c,
-    browse_request_exit), and does not repeat it as it does for LE. Connecting to the device does
-    not repair this: if the device has connected in the meantime, bluetoothd has told it to delete
-    its key (profiles/input/server.c, connect_event_cb).
-    """
-    files = controller.stored.files if controller.stored else {}
-    bond = Bond(controller.adapter, controller.address, files)
-    return "LinkKey" in bond.key_groups and bool({"Services", "ServiceRecords"} & {*bond.missing})
 
 
 def sends_nothing(mirrors: Sequence[NodeState]) -> bool:

@@ -17,7 +17,7 @@ from ...kinds.reasons import Reason
 from ...world import World
 from .controller import Controller
 from .descriptions import description_of, input_kind_of
-from .missing_input_node import lacks_input_node
+from .missing_input_node import lacks_input_node, lacks_service_records
 
 STABLE = "Stable"
 _PROVEN_AFTER = 60.0  # seconds
@@ -39,6 +39,9 @@ _FOR_CLONE = (
 def stability(world: World, controller: Controller) -> Condition | None:
     """Return the condition Stable of a gamepad with a fault, or None if it has no fault."""
     if not _is_gamepad(world, controller) or _has_proven_itself(world, controller):
+        return None
+    # After an interrupted pairing, each connection ends at once. The cure is another pairing.
+    if not world.mirrors(controller.address) and lacks_service_records(controller):
         return None
     is_on_usb = world.relay_state(controller.address).on_usb
     if lacks_input_node(world, controller.address) and not is_on_usb:

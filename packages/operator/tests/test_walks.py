@@ -49,9 +49,10 @@ def walk(models, caplog: pytest.LogCaptureFixture, capsys: pytest.CaptureFixture
 
 
 # In the first of the long seeds, an Adapter is deleted while its node is offline. In the second,
-# a restore brings back a Peripheral without an Adapter. In the last, a pad of a blocked radio is
-# unpaired while its PairingRequest is still open.
-FIXED_SEEDS = first_is_quick([*range(6), 2916315866, 1484397396, 3548578189])
+# a restore brings back a Peripheral without an Adapter. In the third, a pad is blocked in the
+# middle of its pairing. In the last, a pad of a blocked radio is unpaired while its PairingRequest
+# is still open.
+FIXED_SEEDS = first_is_quick([*range(6), 2916315866, 1484397396, 1054357265, 3548578189])
 
 
 @pytest.mark.parametrize("seed", [int(os.environ["WALK"])] if "WALK" in os.environ else FIXED_SEEDS)

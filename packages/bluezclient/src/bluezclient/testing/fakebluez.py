@@ -473,7 +473,9 @@ class FakeBluez(FakeObjects):
         if bonded:
             self.change(path, DEVICE, Bonded=True)
         await asyncio.sleep(peer.services_after)
-        self.change(path, DEVICE, Paired=True, ServicesResolved=True)
+        # The link can have ended meanwhile (src/device.c, device_svc_resolved).
+        is_connected = self.objects.get(path, {}).get(DEVICE, {}).get("Connected", False)
+        self.change(path, DEVICE, Paired=True, ServicesResolved=is_connected)
         return "", []
 
     async def _require_acceptance(

@@ -34,6 +34,7 @@ VERBS = {
     "apply_status": "patch",
     "Reflector": "list watch",
     "Selection": "list watch",
+    "on_node": "list watch",
     "_get": "get",
     "_remove_finalizer": "patch",
     # Actions of bluetooth_operator.plan, which act.action_handler executes.

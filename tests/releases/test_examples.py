@@ -68,7 +68,9 @@ async def running(code: str, **variables: str) -> AsyncIterator[asyncio.StreamRe
 
 def test_each_example_has_a_test(examples) -> None:
     # These two have their tests in packages/draplugin/tests.
-    assert examples.keys() - {"serial_driver", "printer_driver"} == TESTED
+    elsewhere = {"serial_driver", "printer_driver"}
+    guides = {f"draplugin-{guide}-{number}" for guide in ("driver", "pools") for number in (1, 2)}
+    assert examples.keys() - elsewhere - guides == TESTED
 
 
 async def test_inputid_classifies_a_keyboard(examples, folder) -> None:

@@ -59,7 +59,7 @@ def test_the_record_has_the_place_and_the_numbers_of_mounted_nodes(stored) -> No
 def test_the_cdi_file_has_the_nodes_and_the_entries_for_udev(stored, request) -> None:
     (claim,) = cdi.Store(stored.folder / "cdi-options", names.CDI_KIND).claims()
     (device,) = claim.devices
-    is_new = request.node.callspec.id == "today"
+    is_new = request.node.callspec.id in ("0.6.0", "today")
     since_0_6_0 = {"/dev/input/by-request/pad/js": 2} if is_new else {}
     assert {node.path: node.minor for node in device.device_nodes} == {
         **since_0_6_0,

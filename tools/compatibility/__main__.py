@@ -31,10 +31,13 @@ def record(repository: Path, folder: Path) -> None:
 def copy_examples(repository: Path, folder: Path) -> None:
     """Copy the packages' Python examples to `folder` as .txt files, which no formatter changes."""
     folder.mkdir()
-    for readme in repository.glob("packages/*/README.md"):
-        blocks = re.findall(r"^```python\n(.*?)^```$", readme.read_text(), re.M | re.S)
+    pages = {path.parent.name: path for path in repository.glob("packages/*/README.md")}
+    for guide in repository.glob("packages/*/docs/*.md"):
+        pages[f"{guide.parents[1].name}-{guide.stem}"] = guide
+    for name, page in pages.items():
+        blocks = re.findall(r"^```python\n(.*?)^```$", page.read_text(), re.M | re.S)
         for number, block in enumerate(blocks, 1):
-            (folder / f"{readme.parent.name}-{number}.txt").write_text(block)
+            (folder / f"{name}-{number}.txt").write_text(block)
     for example in repository.glob("packages/*/examples/*/*.py"):
         (folder / f"{example.stem}.txt").write_text(example.read_text())
 

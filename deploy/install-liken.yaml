@@ -905,7 +905,7 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
-        image: docker.io/library/bluetooth-operator:0.6.0
+        image: docker.io/library/bluetooth-operator:0.7.0
         livenessProbe:
           exec:
             command:
@@ -972,7 +972,7 @@ spec:
         - wait-for
         - /run/dbus/system_bus_socket
         - media-bus
-        image: docker.io/library/bluetooth-bluetoothd:0.6.0
+        image: docker.io/library/bluetooth-bluetoothd:0.7.0
         name: media-bus
         readinessProbe:
           exec:
@@ -1015,7 +1015,7 @@ spec:
         - wait-for
         - /var/lib/bluetooth/restored
         - start-bluetoothd
-        image: docker.io/library/bluetooth-bluetoothd:0.6.0
+        image: docker.io/library/bluetooth-bluetoothd:0.7.0
         livenessProbe:
           exec:
             command:
@@ -1192,7 +1192,7 @@ spec:
         - /run/udev/rules.d/72-bluetooth.liken.sh.rules
         - --openable-nodes
         - /dev/.udev/bluetooth.liken.sh
-        image: docker.io/library/uinputrelay:0.6.0
+        image: docker.io/library/uinputrelay:0.7.0
         livenessProbe:
           exec:
             command:

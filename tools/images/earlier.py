@@ -15,7 +15,7 @@ from tools.images import build
 # The images get this tag and not their version, because an earlier commit can have the same version
 # as this checkout.
 TAG = "earlier"
-_UNTAGGED_RELEASE = "988e452f"  # 0.5.0
+_UNTAGGED_RELEASE = "ddd73656"  # 0.6.0
 
 
 def release(revision: str) -> Path:
@@ -49,7 +49,7 @@ def with_tag(manifests: str) -> str:
 
 
 def newest_release() -> str:
-    """Return the git tag of the operator's newest release, or the commit of 0.5.0 without a tag."""
+    """Return the git tag of the operator's newest release, or the commit of 0.6.0 without a tag."""
     tags = _git("tag", "--list", "operator-*", "--sort=-version:refname")
     return tags.partition("\n")[0] or _UNTAGGED_RELEASE
 

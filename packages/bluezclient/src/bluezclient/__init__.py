@@ -73,7 +73,7 @@ else:
 
 
 __path__.append(old_modules(__name__))
-__version__ = "0.6.0"
+__version__ = "0.7.0"
 
 __all__ = [
     "Adapter",

@@ -3,7 +3,6 @@
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from bluezclient._deprecated import old_modules, old_names
 from bluezclient._pairing.seen_devices import SeenDevice
 from bluezclient.address import Address, AddressError
 from bluezclient.battery import kernel_battery
@@ -68,11 +67,10 @@ else:
     def __getattr__(name: str) -> object:
         """Import a name of `_MODULES` when it is first used."""
         if name not in _MODULES:
-            return old_names(__name__)(name)
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
         return getattr(import_module(f"{__name__}.{_MODULES[name]}"), name)
 
 
-__path__.append(old_modules(__name__))
 __version__ = "0.7.0"
 
 __all__ = [

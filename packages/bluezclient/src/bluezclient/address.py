@@ -12,8 +12,6 @@ import re
 from dataclasses import dataclass
 from typing import ClassVar, Self
 
-from bluezclient._deprecated import with_old_names
-
 _SPELLINGS = re.compile(
     r"[0-9a-f]{12}|[0-9a-f]{2}(:[0-9a-f]{2}){5}|[0-9a-f]{2}(-[0-9a-f]{2}){5}"
     r"|[0-9a-f]{2}(_[0-9a-f]{2}){5}",
@@ -25,7 +23,6 @@ class AddressError(ValueError):
     """The text is not a Bluetooth address; the message quotes it."""
 
 
-@with_old_names
 @dataclass(frozen=True, slots=True, order=True, init=False, repr=False)
 class Address:
     """A 48-bit device address; addresses are hashable and ordered.

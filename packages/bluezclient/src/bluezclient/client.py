@@ -11,7 +11,6 @@ from pathlib import Path
 from bluezclient._connection.bus import Connector, open_connection, system_bus
 from bluezclient._connection.links import LinkTracker
 from bluezclient._connection.reconnect import ReconnectingClient
-from bluezclient._deprecated import with_old_names
 from bluezclient._pairing.agent import Capability, PromptHandler
 from bluezclient._pairing.agent_registration import AgentRegistration, agent_registration
 from bluezclient._pairing.discovery import Discovery
@@ -34,7 +33,6 @@ _CHANGING_POWER = ("off-enabling", "on-disabling")
 _POWER_PAUSE = 1.0  # seconds between two attempts to change the power
 
 
-@with_old_names
 class Client(ReconnectingClient):
     """A client of bluetoothd that reconnects after bluetoothd or the message bus restarts.
 

@@ -12,7 +12,6 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from bluezclient._deprecated import with_old_names
 from bluezclient.storage.keyfile import KeyFileError, parse
 
 UHID = Path("/dev/uhid")
@@ -31,7 +30,6 @@ class HostProblem:
     text: str
 
 
-@with_old_names
 def host_problems(
     bluez_version: tuple[int, int] | None, *, uhid: Path = UHID, input_conf: Path = INPUT_CONF
 ) -> tuple[HostProblem, ...]:

@@ -13,7 +13,6 @@ from enum import StrEnum
 from types import MappingProxyType
 from typing import Any
 
-from bluezclient._deprecated import with_old_names
 from bluezclient.address import Address, AddressError
 from bluezclient.errors import AdapterMissing, DeviceAmbiguous, DeviceUnknown
 from bluezclient.properties import (
@@ -91,7 +90,6 @@ class Adapter:
         return (int(match[1], 16), int(match[2], 16)) if match else None
 
 
-@with_old_names
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Device:
     """The properties of one remote device: `org.bluez.Device1` with its `Battery1` and `Input1`.
@@ -164,7 +162,6 @@ class Link:
     ended: float | None = field(default=None, compare=False, kw_only=True)
 
 
-@with_old_names
 class Availability(StrEnum):
     """Whether bluetoothd is available, or the reason why not; usable in a Kubernetes condition."""
 
@@ -175,7 +172,6 @@ class Availability(StrEnum):
     PERMISSION_DENIED = "PermissionDenied"
 
 
-@with_old_names
 @dataclass(frozen=True, slots=True, kw_only=True)
 class State:
     """The state of bluetoothd at one instant.

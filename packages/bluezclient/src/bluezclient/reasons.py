@@ -11,8 +11,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 
-from bluezclient._deprecated import with_old_names
-
 
 class Reason(StrEnum):
     """Why a device is or is not connected; the reason of a Kubernetes condition `Connected`."""
@@ -74,7 +72,6 @@ class AdapterStatus(StrEnum):
     REMOVED = "removed"
 
 
-@with_old_names
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Evidence:
     """What is known about the connection of one device. By default, the adapter works normally.
@@ -153,7 +150,6 @@ def is_benign(reason: Reason) -> bool:
     return reason in _BENIGN
 
 
-@with_old_names
 @dataclass(frozen=True, slots=True)
 class Session:
     """One connection, from beginning to end; times are in seconds of one monotonic clock."""

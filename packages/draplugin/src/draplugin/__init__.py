@@ -15,8 +15,6 @@ command `draplugin` needs neither the time nor the memory for gRPC.
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from ._deprecated import old_modules, old_names
-
 if TYPE_CHECKING:
     from . import kube, parameters
     from .driver import cdi
@@ -85,11 +83,10 @@ else:
         if name in _MODULES:
             return import_module(f"{__name__}.{_MODULES[name]}")
         if name not in _MODULE_OF:
-            return old_names(__name__)(name)
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
         return getattr(import_module(f"{__name__}.{_MODULE_OF[name]}"), name)
 
 
-__path__.append(old_modules(__name__))
 __version__ = "0.7.0"
 
 __all__ = [

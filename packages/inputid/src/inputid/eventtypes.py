@@ -11,8 +11,6 @@ from .capabilities import Capabilities
 from .codes import EV_ABS, EV_KEY, EV_MSC, EV_REL, EV_SW
 from .rules import has_keys
 
-TYPE_CHECKING = False  # unused, but earlier releases exported this name
-
 EVENT_TYPES: dict[str, frozenset[int]] = {
     # MSC_TIMESTAMP is the time of a motion sensor's sample (DualSense, hid-playstation).
     "accelerometer": frozenset({EV_ABS, EV_MSC}),

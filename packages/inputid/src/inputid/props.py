@@ -6,7 +6,6 @@ has no such database, but the caller can pass a function that makes the same cha
 
 from __future__ import annotations
 
-from ._deprecated import with_old_names
 from .capabilities import Capabilities
 from .rules import CLASSES, NEWEST_CHANGE
 from .rules import classes as builtin_classes
@@ -72,7 +71,6 @@ def properties(
     return values
 
 
-@with_old_names
 def classes_in(values: Mapping[str, str]) -> tuple[str, ...]:
     """Return the classes in a set of udev properties, in udev's order.
 

@@ -8,7 +8,6 @@ the same table of rules.
 
 from __future__ import annotations
 
-from ._deprecated import with_old_names
 from .capabilities import Capabilities
 from .codes import (
     ABS_MT_POSITION_X,
@@ -334,7 +333,6 @@ def _switch(facts: Facts, found: set[str]) -> None:
         found.add("switch")
 
 
-@with_old_names
 class Rule:
     """One of udev's rules for classifying input devices, with its documentation.
 
@@ -511,7 +509,6 @@ def classes(capabilities: object, systemd: int = NEWEST_CHANGE) -> tuple[str, ..
     return _ordered(found)
 
 
-@with_old_names
 class Step:
     """The effect of one rule on one device.
 

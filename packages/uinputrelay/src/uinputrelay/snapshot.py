@@ -15,7 +15,6 @@ import inputid
 from inputid import codes
 
 from . import _formats, checks, limits
-from ._deprecated import with_old_names
 from .checks import InvalidValueError
 
 MAX_NAME = 256  # characters; HID drivers cut names to 128, and no other driver has longer names
@@ -33,7 +32,6 @@ class AbsInfo(NamedTuple):
     resolution: int = 0
 
 
-@with_old_names
 @dataclass(frozen=True, eq=False)
 class Snapshot:
     """The capabilities of one input node as the device first reported them.

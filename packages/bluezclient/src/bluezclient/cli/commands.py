@@ -323,7 +323,6 @@ def _bond_data(bond: Bond) -> dict[str, object]:
         "files": {name: len(content) for name, content in bond.files.items()},
         "missing": bond.missing,
         "complete": bond.complete,
-        "sealed": bond.complete,  # deprecated
     }
 
 

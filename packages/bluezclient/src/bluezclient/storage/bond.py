@@ -21,7 +21,6 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from types import MappingProxyType
 
-from bluezclient._deprecated import with_old_names
 from bluezclient.address import Address, AddressError
 from bluezclient.classify import is_input_device
 from bluezclient.storage._old_groups import with_new_names
@@ -39,7 +38,6 @@ LONG_TERM_KEYS = ("LongTermKey", "PeripheralLongTermKey")
 _READ_ATTEMPTS = 5
 
 
-@with_old_names
 @dataclass(frozen=True, slots=True, repr=False)
 class Bond:
     """The files of one bond, byte for byte.

@@ -8,7 +8,6 @@ from contextlib import closing
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from bluezclient._deprecated import with_old_names
 from bluezclient.address import Address
 from bluezclient.storage._changes import Changes
 from bluezclient.storage.bond import Bond, read_bond
@@ -109,7 +108,6 @@ class BondWatcher:
         return snapshot
 
 
-@with_old_names
 async def watch_bonds(
     root: Path,
     adapter: Address,

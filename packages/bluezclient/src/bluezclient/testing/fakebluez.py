@@ -20,7 +20,6 @@ from dbus_fast import Message, MessageType
 from dbus_fast.aio import MessageBus
 
 from bluezclient._connection.bus import BLUEZ, DAEMON, DAEMON_PATH, Bus
-from bluezclient._deprecated import with_old_names
 from bluezclient.address import Address
 from bluezclient.properties import (
     ADAPTER,
@@ -32,7 +31,6 @@ from bluezclient.properties import (
 from bluezclient.testing.fakeobjects import TABLE, Failure, FakeObjects
 
 
-@with_old_names
 @dataclass(slots=True)
 class Peer:
     """A device in range, and how it behaves when it is paired.
@@ -66,7 +64,6 @@ class Peer:
     in_range: bool = True
 
 
-@with_old_names
 class FakeBluez(FakeObjects):
     """A fake bluetoothd on a bus connection. To restart it, call `crash` or `stop`, then `move_to`.
 

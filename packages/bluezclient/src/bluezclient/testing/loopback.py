@@ -14,7 +14,6 @@ from dataclasses import dataclass, field
 from dbus_fast import Message, MessageType
 
 from bluezclient._connection.bus import DAEMON, DAEMON_PATH, Handler
-from bluezclient._deprecated import with_old_names
 
 
 @dataclass(eq=False)
@@ -85,7 +84,6 @@ class LoopbackBus:
             self.send(_error(message, "UnknownMethod", f"there is no method {message.member}"))
 
 
-@with_old_names
 class LoopbackBroker:
     """The message bus itself, which tests can stop (`stop`) and restart (`start`)."""
 

@@ -10,8 +10,6 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from draplugin._deprecated import with_old_names
-
 from .codec import REQUIRED, QuantityText, RawJson, named, required
 from .deviceclass import DeviceSelector, OpaqueDeviceConfiguration
 from .meta import Condition, ListMeta, ObjectMeta
@@ -47,7 +45,6 @@ __all__ = [
 ]
 
 
-@with_old_names
 @dataclass(frozen=True, slots=True)
 class DeviceToleration:
     """Taints that a request tolerates.
@@ -113,7 +110,6 @@ class RequestSpec:
     derived_attributes: tuple[DeviceDerivedAttribute, ...] = ()
 
 
-@with_old_names
 @dataclass(frozen=True, slots=True)
 class ExactDeviceRequest(RequestSpec):
     """A request without alternatives; `admin_access` is for devices that other claims use."""
@@ -121,7 +117,6 @@ class ExactDeviceRequest(RequestSpec):
     admin_access: bool | None = None
 
 
-@with_old_names
 @dataclass(frozen=True, slots=True)
 class DeviceSubRequest(RequestSpec):
     """One of several alternatives of a request, which are listed in order of preference."""
@@ -201,7 +196,6 @@ class ResourceClaimSpec:
     controller: str = ""
 
 
-@with_old_names
 @dataclass(frozen=True, slots=True)
 class DeviceRequestAllocationResult:
     """A device that the scheduler allocated to the `request` or `request/subrequest` of a claim."""

@@ -17,14 +17,11 @@ from dataclasses import dataclass, field
 from functools import cache
 from typing import Any, TypeVar
 
-from draplugin._deprecated import with_old_names
-
 from . import quantity
 
 T = TypeVar("T")
 
 
-@with_old_names
 @dataclass(frozen=True, slots=True)
 class RawJson:
     """A JSON value as text, for parameters that only a driver interprets."""
@@ -45,7 +42,6 @@ class DecodeProblem:
     unknown: bool = False
 
 
-@with_old_names
 class DecodeError(ValueError):
     """An object has unknown fields or values of the wrong type, which `problems` lists."""
 

@@ -10,8 +10,6 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from draplugin._deprecated import with_old_names
-
 from .codec import REQUIRED, QuantityText, named, required
 from .meta import ListMeta, ObjectMeta
 from .nodes import NodeSelector
@@ -114,7 +112,6 @@ class DeviceCounterConsumption:
     compatibility_groups: tuple[str, ...] = ()
 
 
-@with_old_names
 @dataclass(frozen=True, slots=True)
 class DeviceTaint:
     """A taint, which excludes a device from claims that do not tolerate it.

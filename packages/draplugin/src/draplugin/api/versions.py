@@ -16,9 +16,7 @@ from __future__ import annotations
 import copy
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
-
-from draplugin._deprecated import old_names
+from typing import Any
 
 from ._models import Readable, plain
 
@@ -263,7 +261,3 @@ def _unwrapped(item: Mapping[str, Any], name: str) -> Object:
     flat = {**item, **(inner if isinstance(inner, Mapping) else {})}
     flat.pop(name, None)
     return flat
-
-
-if not TYPE_CHECKING:
-    __getattr__ = old_names(__name__)

@@ -7,9 +7,8 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from functools import lru_cache
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from draplugin._deprecated import old_names, with_old_names
 from draplugin.api import quantity, semver
 
 from . import types
@@ -28,7 +27,6 @@ from .values import Map, Value, type_name
 _RECURSION = 25_000
 
 
-@with_old_names
 @dataclass(frozen=True, slots=True, eq=False)
 class Selector:
     """A compiled expression."""
@@ -181,7 +179,3 @@ def _parsed(parse: Callable[[str], Value], text: str, problem: str) -> Value:
         return parse(text)
     except ValueError as error:
         raise EvaluationError(f"{problem}: {error}") from None
-
-
-if not TYPE_CHECKING:
-    __getattr__ = old_names(__name__)

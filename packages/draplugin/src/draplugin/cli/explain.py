@@ -9,7 +9,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from draplugin._deprecated.explain import json_keys as deprecated_keys
 from draplugin.api import ResourceClaim
 from draplugin.api.claim import DeviceAllocationConfiguration, ResourceClaimSpec
 from draplugin.api.files import Document
@@ -105,12 +104,7 @@ def run(options: argparse.Namespace) -> int:
         raise UsageError(f"there is no claim to explain{why}")
     if options.json:
         more = {"findings": [report.as_json() for report in findings.reports]}
-        print(
-            "\n".join(
-                json.dumps(explanation.as_json() | deprecated_keys(explanation) | more)
-                for explanation in explanations
-            )
-        )
+        print("\n".join(json.dumps(explanation.as_json() | more) for explanation in explanations))
     else:
         print("\n\n".join(map(render, explanations)))
     verdicts = {explanation.verdict for explanation in explanations}

@@ -4,12 +4,10 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import pytest
 import pytest_asyncio
 
-from draplugin._deprecated import old_names
 from draplugin.testing.apiserver import ApiServerNotFound, find_assets
 from draplugin.testing.fixtures import api_server, kubelet_root
 
@@ -61,7 +59,3 @@ async def harness(
             ready.parameters = make.parameters
         async with ready._restoring_hardware():
             yield ready
-
-
-if not TYPE_CHECKING:
-    __getattr__ = old_names(__name__)

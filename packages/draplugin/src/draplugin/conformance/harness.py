@@ -14,7 +14,6 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, TypeVar
 
-from draplugin._deprecated import with_old_names
 from draplugin.api.codec import decode
 from draplugin.api.nodes import NodeSelector
 from draplugin.driver.environment import NodeEnvironment
@@ -86,7 +85,6 @@ class BlockableCredentials(Kubeconfig):
         return await super().endpoint(refused)
 
 
-@with_old_names
 @dataclass
 class Harness:
     """A node with a fake kubelet; `running()` starts the driver on it.

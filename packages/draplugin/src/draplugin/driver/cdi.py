@@ -20,9 +20,8 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import asdict
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from draplugin._deprecated import old_names, with_old_names
 from draplugin.api.codec import decode
 
 from . import _edits, _files
@@ -85,7 +84,6 @@ def runtime_problem(runtime: str) -> str:
 _Stamp = tuple[int, int, int]
 
 
-@with_old_names
 class Store:
     """The CDI files of one driver in one directory.
 
@@ -349,7 +347,3 @@ def _cdi_name(uid: str, device: Prepared) -> str:
 
 def _unpreparing(path: Path) -> Path:
     return path.with_name(path.name + UNPREPARING)
-
-
-if not TYPE_CHECKING:
-    __getattr__ = old_names(__name__)

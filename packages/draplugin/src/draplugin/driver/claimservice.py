@@ -19,9 +19,7 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence, Set
 from contextlib import AbstractAsyncContextManager, suppress
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING
 
-from draplugin._deprecated import old_names
 from draplugin.kube import DEVICECLASSES, RESOURCECLAIMS, Api, ApiError, NotFound, Object
 
 from . import _variables, cdi, claims, overlap
@@ -383,7 +381,3 @@ def _allocations_of(claim: Claim, device: Prepared) -> list[Allocation]:
         if (allocation.pool, allocation.device) == (device.pool, device.device)
         and device.share_id in (None, allocation.share_id)
     ]
-
-
-if not TYPE_CHECKING:
-    __getattr__ = old_names(__name__)

@@ -11,7 +11,6 @@ from collections.abc import Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
 from typing import Any, Literal, Protocol, runtime_checkable
 
-from draplugin._deprecated import with_old_names
 from draplugin.api import ResourceClaim
 from draplugin.api.claim import DeviceRequestAllocationResult, DeviceToleration
 from draplugin.api.codec import named
@@ -63,7 +62,6 @@ class OpaqueConfig:
     requests: tuple[str, ...] = ()
 
 
-@with_old_names
 @dataclass(frozen=True, slots=True)
 class Claim:
     """A ResourceClaim, reduced to what one driver needs.

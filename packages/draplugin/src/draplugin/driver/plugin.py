@@ -16,7 +16,6 @@ from collections.abc import Callable, Coroutine, Sequence
 from dataclasses import asdict, dataclass
 from typing import Any, Literal
 
-from draplugin._deprecated import with_old_names
 from draplugin.kube import RESOURCECLAIMS, Backoff
 
 from . import cdi, wire
@@ -52,7 +51,6 @@ class Registration:
     since: float = 0.0
 
 
-@with_old_names
 class Plugin:
     """The kubelet plugin of a DRA driver on the node of `environment`.
 

@@ -6,7 +6,6 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from draplugin._deprecated import with_old_names
 from draplugin.api import DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice, read
 from draplugin.api._models import Readable, plain
 from draplugin.api.claim import DeviceToleration, RequestOption
@@ -85,7 +84,6 @@ class Pod:
 _Pools = dict[tuple[str, str], list[ResourceSlice]]
 
 
-@with_old_names
 @dataclass(frozen=True, slots=True)
 class ClusterState:
     """The objects that an explanation is based on; `classes` are keyed by name.

@@ -9,7 +9,6 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any
 
-from draplugin._deprecated import with_old_names
 from draplugin.api.claim import DeviceRequestAllocationResult, RequestSpec
 from draplugin.api.codec import encode
 from draplugin.api.slice import Device, DeviceTaint
@@ -43,7 +42,6 @@ class DeviceId:
         return f"{self.driver}/{self.pool}/{self.device}"
 
 
-@with_old_names
 class Status(StrEnum):
     """The state of a device with regard to a request, as shown in the column STATUS."""
 

@@ -18,7 +18,6 @@ from contextlib import asynccontextmanager
 from pathlib import Path
 from typing import Any
 
-from draplugin._deprecated import with_old_names
 from draplugin.api import versions
 from draplugin.api._models import Readable, plain
 from draplugin.api.formats import cut
@@ -51,7 +50,6 @@ _IN_EVERY_VERSION = frozenset(
 Objects = list[Object]
 
 
-@with_old_names
 class Api:
     """A client for one API server.
 

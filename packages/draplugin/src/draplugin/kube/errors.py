@@ -10,10 +10,7 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
-from draplugin._deprecated import with_old_names
 
-
-@with_old_names
 class ApiError(Exception):
     """A request failed. `status` is the HTTP status code, or 0 if there was no response."""
 

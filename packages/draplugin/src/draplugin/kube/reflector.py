@@ -25,7 +25,6 @@ from dataclasses import dataclass
 from types import MappingProxyType
 from typing import Any, Literal
 
-from draplugin._deprecated import with_old_names
 from draplugin.api.versions import Object
 
 from .api import Api, selectors
@@ -51,7 +50,6 @@ class Change:
     object: Object
 
 
-@with_old_names
 class Backoff:
     """Exponential back-off: random waits from `minimum` to a limit that doubles up to `maximum`.
 

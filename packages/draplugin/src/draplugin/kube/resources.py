@@ -7,11 +7,9 @@ from dataclasses import dataclass, replace
 from typing import Any
 from urllib.parse import quote
 
-from draplugin._deprecated import with_old_names
 from draplugin.api.versions import GROUP
 
 
-@with_old_names
 @dataclass(frozen=True, slots=True)
 class Resource:
     """A resource of the API; the core group is an empty string."""

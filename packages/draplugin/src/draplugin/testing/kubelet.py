@@ -25,7 +25,6 @@ from pathlib import Path
 import grpc
 import grpc.aio
 
-from draplugin._deprecated import with_old_names
 from draplugin.driver import wire
 from draplugin.driver.model import ClaimRef
 from draplugin.driver.wire import DeviceHealth, PreparedDevice
@@ -36,7 +35,6 @@ from .pluginclient import PluginClient, PluginInfo
 EVENT_TIMEOUT = 30.0
 
 
-@with_old_names
 @dataclass(frozen=True, slots=True)
 class Timings:
     """The kubelet's timeouts and intervals in seconds."""
@@ -62,7 +60,6 @@ class UnprepareFailed(Exception):  # noqa: N818 - like PrepareFailed
     """A claim was not unprepared; the pod remains in state Terminating."""
 
 
-@with_old_names
 @dataclass(slots=True)
 class RegisteredPlugin:
     """A registered plugin."""
@@ -73,7 +70,6 @@ class RegisteredPlugin:
     health: dict[tuple[str, str], DeviceHealth] = field(default_factory=dict)
 
 
-@with_old_names
 class FakeKubelet:
     """A fake kubelet with the directories `root/plugins` and `root/plugins_registry`.
 

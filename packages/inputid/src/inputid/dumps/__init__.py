@@ -8,7 +8,6 @@ Text before and after a device is ignored. A device that is incomplete is an err
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING as TYPE_CHECKING  # release 0.2.0 had this name
 
 from ..device import Device
 from . import _evemu, _evtest, _libinput, _proc

@@ -16,11 +16,9 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import pyudev
 
-from .._deprecated import old_names
 from ..handover._store import DescriptorStore
 from ._addresses import HidDevice, HidDevices
 from ._source import Identity
@@ -196,7 +194,3 @@ def _event_nodes(inputs: Path) -> dict[str, str]:
 def _attribute(device: pyudev.Device, name: str) -> str:
     value: bytes | None = device.attributes.get(name)
     return (value or b"").decode("utf-8", "surrogateescape").rstrip("\n")
-
-
-if not TYPE_CHECKING:
-    __getattr__ = old_names(__name__)

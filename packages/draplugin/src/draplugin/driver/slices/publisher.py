@@ -15,7 +15,6 @@ import logging
 from collections.abc import Awaitable, Iterable, Mapping
 from dataclasses import dataclass, replace
 
-from draplugin._deprecated import with_old_names
 from draplugin.api.limits import MAX_DEVICES_WITH_TAINTS
 from draplugin.api.versions import Object
 from draplugin.kube import RESOURCESLICES, Api, ApiError, Backoff, Change
@@ -42,7 +41,6 @@ RECREATE_RESET = 60.0
 _CORRECTION_INTERVAL = 30.0
 
 
-@with_old_names
 @dataclass(frozen=True, slots=True)
 class Publication:
     """The result of the last attempt to publish.
@@ -400,7 +398,6 @@ class _PoolWriter(BackgroundTask):
         self._reported = frozenset(messages)
 
 
-@with_old_names
 class SlicePublisher(_PoolWriter):
     """Publishes the devices of one driver on one node, as the slices of one pool.
 

@@ -14,7 +14,6 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
 from typing import Any
 
-from draplugin._deprecated import with_old_names
 from draplugin.api import formats, limits, quantity, semver
 
 from ..model import Capacity, Device, Semver, Taint
@@ -25,7 +24,6 @@ _MAX_VALUES = 48  # ResourceSliceMaxAttributeValuesPerDevice
 _time = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(Z|[+-]\d\d:\d\d)\Z", re.ASCII)
 
 
-@with_old_names
 @dataclass(frozen=True, slots=True)
 class Omission:
     """A part of a device that is not published, and the reason.

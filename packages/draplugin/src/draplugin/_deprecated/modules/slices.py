@@ -1,3 +1,0 @@
-from draplugin._aliases import moved
-
-moved(__name__, "draplugin.driver.slices")

@@ -1,3 +1,0 @@
-from uinputrelay._aliases import moved
-
-moved(__name__, "uinputrelay.inputs._matching")

@@ -127,8 +127,8 @@ def test_which_new_names_may_be_public(name, page, objection) -> None:
 
 def test_a_name_counts_as_exported_also_in_the_module_that_defines_it() -> None:
     exports = set(new_names.exported())
-    assert {"inputid:", "inputid:Rule", "inputid.rules:Rule", "draplugin:Plugin"} <= exports
-    assert exports.isdisjoint({"inputid.rules:", "inputid.rules:OLDEST"})
+    assert {"inputid:", "inputid:Rule", "inputid._rules:Rule", "draplugin:Plugin"} <= exports
+    assert exports.isdisjoint({"inputid._rules:", "inputid._rules:OLDEST"})
 
 
 def test_the_exceptions_are_exactly_the_rows_of_the_manual() -> None:

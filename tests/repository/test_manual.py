@@ -15,7 +15,7 @@ import bluetooth_operator.__main__
 import bluetooth_web.__main__
 import bluezclient.cli
 import draplugin.cli
-import inputid.cli
+import inputid._cli
 import kubectl_bluetooth.__main__
 import nox.registry
 import pytest
@@ -38,7 +38,7 @@ PROGRAMS: dict[str, Callable[[list[str]], int]] = {
     "bluetooth-web": bluetooth_web.__main__.main,
     "bluezclient": bluezclient.cli.main,
     "draplugin": draplugin.cli.main,
-    "inputid": inputid.cli.main,
+    "inputid": inputid._cli.main,
     "uinputrelay": uinputrelay.cli.main,
 }
 

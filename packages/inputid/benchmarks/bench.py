@@ -53,7 +53,7 @@ def start_milliseconds(statement: str) -> float:
 def measure_imports() -> None:
     bare = start_milliseconds("pass")
     print(f"start of Python            {bare:8.1f} ms")
-    for name in ("inputid", "inputid.cli", "dataclasses"):
+    for name in ("inputid", "inputid._cli", "dataclasses"):
         time = start_milliseconds(f"import {name}")
         print(f"import {name:<19} {time - bare:+8.1f} ms  ({time / bare:.2f} of a bare start)")
 

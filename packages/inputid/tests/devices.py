@@ -11,7 +11,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from inputid import Capabilities, bitmap
+from inputid import Capabilities
+from inputid import _bitmap as bitmap
 
 BITMAPS = ("key", "rel", "abs", "msc", "sw", "led", "snd")
 

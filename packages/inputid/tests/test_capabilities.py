@@ -10,7 +10,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from inputid import Capabilities, bitmap, classes, properties
+from inputid import Capabilities, classes, properties
+from inputid import _bitmap as bitmap
 
 int32 = st.integers(-(1 << 31), (1 << 31) - 1)
 axis = st.none() | st.tuples(int32, int32, int32)

@@ -11,7 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from inputid import __version__, cli
+from inputid import __version__
+from inputid import _cli as cli
 
 from .test_dumps import EVEMU, LIBINPUT, PROC_32, PROC_64
 
@@ -160,7 +161,7 @@ def test_the_error_for_a_node_without_permission_suggests_its_sysfs_directory(
     def refuse(path: str) -> int:
         raise PermissionError(13, os.strerror(13), path)
 
-    monkeypatch.setattr("inputid.sources.open_node", refuse)
+    monkeypatch.setattr("inputid._sources.open_node", refuse)
     assert cli.main(["/dev/null"]) == 1
     assert capsys.readouterr().err == (
         f"inputid: /dev/null: Permission denied (try {tmp_path}/null, which needs no permission)\n"
@@ -249,5 +250,5 @@ def test_ctrl_c_has_its_own_exit_status(monkeypatch: pytest.MonkeyPatch, capsys:
 
 def test_the_nodes_of_this_machine_are_not_opened_for_a_dump(tmp_path, monkeypatch) -> None:
     (tmp_path / "dump").write_text(PROC_64.replace("ABS=100000000", "ABS=3"))
-    monkeypatch.setattr("inputid.sources.open_node", pytest.fail)
+    monkeypatch.setattr("inputid._sources.open_node", pytest.fail)
     assert cli.main(["--from", str(tmp_path / "dump")]) == 0

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from inputid import CLASSES, Capabilities, classes, explain, rules
+from inputid import CLASSES, Capabilities, classes, explain
+from inputid import _rules as rules
 
 from .devices import DEVICES, RealDevice, bits
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from inputid import Capabilities, NotAnInputDeviceError, classes
-from inputid.sources import IDS, NATIVE_WORD_BITS
+from inputid._sources import IDS, NATIVE_WORD_BITS
 
 
 def copied(tmp_path: Path, **attributes: str) -> Path:

@@ -6,7 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from inputid import CLASSES, Capabilities, bitmap, classes, properties
+from inputid import CLASSES, Capabilities, classes, properties
+from inputid import _bitmap as bitmap
 
 ATTRIBUTES = (*bitmap.NAMES, "properties", "bustype", "vendor", "product", "version")
 

@@ -7,7 +7,8 @@ from random import Random
 
 import pytest
 
-from inputid import CLASSES, Capabilities, classes, explain, rules
+from inputid import CLASSES, Capabilities, classes, explain
+from inputid import _rules as rules
 
 from .lab.uinput import representable
 from .lab.vectors import random_capabilities, shrink

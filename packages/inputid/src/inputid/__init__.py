@@ -5,12 +5,12 @@
 
 from __future__ import annotations
 
-from .capabilities import Capabilities
-from .eventtypes import event_types
-from .names import AXES, code_of, name_of
-from .props import classes_in, properties
-from .rules import CLASSES, Rule, Step, classes, explain
-from .sources import NotAnInputDeviceError
+from ._capabilities import Capabilities
+from ._event_types import event_types
+from ._names import AXES, code_of, name_of
+from ._properties import classes_in, properties
+from ._rules import CLASSES, Rule, Step, classes, explain
+from ._sources import NotAnInputDeviceError
 
 __all__ = [
     "AXES",

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import os
 
-from . import bitmap, sources
+from . import _bitmap as bitmap
+from . import _sources as sources
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from pathlib import Path
 
-from inputid.sources import IDS
+from inputid._sources import IDS
 
 
 class FakeSysfs:

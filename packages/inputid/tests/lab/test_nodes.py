@@ -14,7 +14,8 @@ from pathlib import Path
 
 import pytest
 
-from inputid import Capabilities, NotAnInputDeviceError, cli, properties
+from inputid import Capabilities, NotAnInputDeviceError, properties
+from inputid import _cli as cli
 
 from .uinput import Device, representable
 

@@ -12,7 +12,7 @@ import struct
 from pathlib import Path
 
 from inputid import Capabilities
-from inputid.bitmap import TYPES, codes_of
+from inputid._bitmap import TYPES, codes_of
 from inputid.codes import (
     ABS_MT_SLOT,
     ABS_MT_TRACKING_ID,

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from random import Random
 
-from inputid import Capabilities, bitmap
+from inputid import Capabilities
+from inputid import _bitmap as bitmap
 
 # Codes on both sides of the limits of each range that a rule reads.
 JOYSTICK_EDGES = (

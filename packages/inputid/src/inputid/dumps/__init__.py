@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import re
 
-from ..device import Device
+from .._device import Device
 from . import _evemu, _evtest, _libinput, _proc
 from ._pasted import MAX_BYTES, DumpError, Line, decode, lines_of
 

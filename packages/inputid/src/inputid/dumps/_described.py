@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from .. import bitmap
-from ..capabilities import Capabilities
-from ..device import Device
-from ..sources import IDS
+from .. import _bitmap as bitmap
+from .._capabilities import Capabilities
+from .._device import Device
+from .._sources import IDS
 from ._pasted import Line
 
 _BITMAPS = {event_type: name for name, event_type in bitmap.TYPES.items()}

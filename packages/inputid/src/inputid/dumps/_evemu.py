@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import re
 
-from .. import bitmap, codes
-from ..device import Device
+from .. import _bitmap as bitmap
+from .. import codes
+from .._device import Device
 from ._described import Described
 from ._pasted import DumpError, Line
 

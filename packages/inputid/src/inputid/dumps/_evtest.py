@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from .. import codes
-from ..device import Device
+from .._device import Device
 from ._described import Described
 from ._pasted import Line
 

@@ -5,9 +5,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from .. import bitmap, codes
-from ..capabilities import Capabilities
-from ..device import Device
+from .. import _bitmap as bitmap
+from .. import codes
+from .._capabilities import Capabilities
+from .._device import Device
 from ._pasted import Line
 
 FIRST = re.compile(r"I: +Bus=|N: +Name=|B: +[A-Z]+=|H: +Handlers=")

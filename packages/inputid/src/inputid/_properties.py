@@ -6,15 +6,15 @@ has no such database, but the caller can pass a function that makes the same cha
 
 from __future__ import annotations
 
-from .capabilities import Capabilities
-from .rules import CLASSES, NEWEST_CHANGE
-from .rules import classes as builtin_classes
+from ._capabilities import Capabilities
+from ._rules import CLASSES, NEWEST_CHANGE
+from ._rules import classes as builtin_classes
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
-    from .capabilities import Axis
+    from ._capabilities import Axis
 
     Override = Callable[[Capabilities, Mapping[str, str]], Mapping[str, str | None]]
 

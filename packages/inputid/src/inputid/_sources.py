@@ -11,7 +11,7 @@ import os
 import stat
 import struct
 
-from . import bitmap
+from . import _bitmap as bitmap
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

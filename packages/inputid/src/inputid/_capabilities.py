@@ -12,7 +12,9 @@ this whole package.
 
 from __future__ import annotations
 
-from . import _foreign, bitmap, sources
+from . import _bitmap as bitmap
+from . import _foreign
+from . import _sources as sources
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -8,9 +8,12 @@ import os
 import stat
 import sys
 
-from . import __version__, props, rules, sources
-from .capabilities import Capabilities
-from .device import Device
+from . import __version__
+from . import _properties as props
+from . import _rules as rules
+from . import _sources as sources
+from ._capabilities import Capabilities
+from ._device import Device
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

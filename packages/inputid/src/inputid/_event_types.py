@@ -7,9 +7,9 @@ because the kernel never filters it. Sources: libinput 1.28 (src/evdev*.c), SDL 
 
 from __future__ import annotations
 
-from .capabilities import Capabilities
+from ._capabilities import Capabilities
+from ._rules import has_keys
 from .codes import EV_ABS, EV_KEY, EV_MSC, EV_REL, EV_SW
-from .rules import has_keys
 
 EVENT_TYPES: dict[str, frozenset[int]] = {
     # MSC_TIMESTAMP is the time of a motion sensor's sample (DualSense, hid-playstation).

@@ -8,7 +8,7 @@ the same table of rules.
 
 from __future__ import annotations
 
-from .capabilities import Capabilities
+from ._capabilities import Capabilities
 from .codes import (
     ABS_MT_POSITION_X,
     ABS_MT_POSITION_Y,

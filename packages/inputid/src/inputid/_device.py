@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from .capabilities import Capabilities
+from ._capabilities import Capabilities
 
 
 class Device:

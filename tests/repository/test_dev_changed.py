@@ -53,7 +53,7 @@ def test_shards_prove_known_subjects_and_only_these_subjects_have_no_shard():
         ("packages/uinputrelay/src/uinputrelay/forwarding/forward.c", "relay-lab", "relay"),
         ("packages/uinputrelay/src/uinputrelay/forwarding/forward.c", "only-qemu", "relay"),
         ("packages/uinputrelay/tests/lab/devices.py", "relay-lab", "its own tests"),
-        ("packages/bluezclient/src/bluezclient/model.py", "bluetooth-lab", "radios and pairing"),
+        ("packages/bluezclient/src/bluezclient/_model.py", "bluetooth-lab", "radios and pairing"),
         ("deploy/installer/node.sh", "stock-node", "installer"),
         ("deploy/installer/node.sh", "installer", "installer"),
         ("deploy/install.yaml", "installer", "manifests"),

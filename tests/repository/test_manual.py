@@ -13,7 +13,7 @@ from typing import Any
 
 import bluetooth_operator.__main__
 import bluetooth_web.__main__
-import bluezclient.cli
+import bluezclient._cli
 import draplugin.cli
 import inputid._cli
 import kubectl_bluetooth.__main__
@@ -36,7 +36,7 @@ PROGRAMS: dict[str, Callable[[list[str]], int]] = {
     "kubectl bluetooth": kubectl_bluetooth.__main__.main,
     "bluetooth-operator": bluetooth_operator.__main__.main,
     "bluetooth-web": bluetooth_web.__main__.main,
-    "bluezclient": bluezclient.cli.main,
+    "bluezclient": bluezclient._cli.main,
     "draplugin": draplugin.cli.main,
     "inputid": inputid._cli.main,
     "uinputrelay": uinputrelay.cli.main,

@@ -11,7 +11,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from bluezclient.testing import FakeBluez, Peer
-from bluezclient.testing.privatebus import private_bus
+from bluezclient.testing._privatebus import private_bus
 
 from . import values
 from .listing import Item

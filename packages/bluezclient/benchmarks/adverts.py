@@ -15,7 +15,7 @@ from collections.abc import Callable
 
 from bluezclient import Address, Client
 from bluezclient._connection.bus import BLUEZ
-from bluezclient.properties import DEVICE, OBJECT_MANAGER, PROPERTIES
+from bluezclient._properties import DEVICE, OBJECT_MANAGER, PROPERTIES
 from bluezclient.testing import FakeBluez, LoopbackBroker
 from dbus_fast import Message, Variant
 

@@ -12,7 +12,7 @@ import pytest
 from bluezclient import Address, Client, SeenDevice
 from bluezclient._connection.layered_map import MAX_CHANGES
 from bluezclient._pairing.seen_devices import most_relevant
-from bluezclient.properties import DEVICE, OBJECT_MANAGER, PROPERTIES
+from bluezclient._properties import DEVICE, OBJECT_MANAGER, PROPERTIES
 from bluezclient.testing import FakeBluez
 from dbus_fast import Message, Variant
 

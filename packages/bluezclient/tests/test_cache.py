@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 from bluezclient._connection.cache import ObjectCache
 from bluezclient._connection.layered_map import LayeredMap
-from bluezclient.model import decode_objects
-from bluezclient.properties import ADAPTER as ADAPTER1
-from bluezclient.properties import BATTERY, DEVICE, INPUT
+from bluezclient._model import decode_objects
+from bluezclient._properties import ADAPTER as ADAPTER1
+from bluezclient._properties import BATTERY, DEVICE, INPUT
 from hypothesis import given
 from hypothesis import strategies as st
 

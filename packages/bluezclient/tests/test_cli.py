@@ -16,9 +16,10 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from bluezclient import Address, BluezError, PairingRejected, PairingTimedOut, PinRequired, cli
-from bluezclient.cli.commands import COMMANDS
-from bluezclient.cli.output import Output, plain
+from bluezclient import Address, BluezError, PairingRejected, PairingTimedOut, PinRequired
+from bluezclient import _cli as cli
+from bluezclient._cli.commands import COMMANDS
+from bluezclient._cli.output import Output, plain
 from bluezclient.kernel import with_blocks
 from bluezclient.testing import FakeBluez, Peer
 from rich.console import Console
@@ -112,7 +113,7 @@ async def test_pair_on_a_terminal_shows_devices_and_the_remaining_time(
     private_bus_address: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # The clock of the countdown stands still, so the text does not depend on when it is drawn.
-    monkeypatch.setattr("bluezclient.cli.commands.time", SimpleNamespace(monotonic=lambda: 100.0))
+    monkeypatch.setattr("bluezclient._cli.commands.time", SimpleNamespace(monotonic=lambda: 100.0))
     shown = io.StringIO()
     output = Output(json=False, console=Console(file=shown, width=160, force_terminal=True))
     arguments = ["--bus", private_bus_address, "pair", PAD.dashes, "--timeout", "10"]

@@ -26,8 +26,8 @@ from bluezclient import (
     State,
 )
 from bluezclient._connection.bus import Connection
-from bluezclient.properties import ADAPTER as ADAPTER1
-from bluezclient.properties import BATTERY, DEVICE, INPUT
+from bluezclient._properties import ADAPTER as ADAPTER1
+from bluezclient._properties import BATTERY, DEVICE, INPUT
 from bluezclient.testing import FakeBluez, LoopbackBroker
 from dbus_fast import Message, Variant
 

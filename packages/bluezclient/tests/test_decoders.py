@@ -30,15 +30,17 @@ from bluezclient import (
     Session,
     classify,
     disconnect_reason,
-    errors,
     is_benign,
     is_flapping,
     readable,
     sleeps_when_idle,
 )
+from bluezclient import (
+    _errors as errors,
+)
 from bluezclient._connection.mgmt import Disconnection, parse
-from bluezclient.model import decode_device, decode_objects
-from bluezclient.properties import (
+from bluezclient._model import decode_device, decode_objects
+from bluezclient._properties import (
     ADAPTER_PROPERTIES,
     BATTERY_PROPERTIES,
     DEVICE,

@@ -18,7 +18,7 @@ from bluezclient import (
     host_problems,
     is_benign,
 )
-from bluezclient.properties import DEVICE, INPUT
+from bluezclient._properties import DEVICE, INPUT
 from bluezclient.storage import Bond, read_bond, restore, watch_bonds
 from bluezclient.testing import FakeBluez
 

@@ -4,9 +4,9 @@ import os
 from pathlib import Path
 
 import pytest
-from bluezclient.storage import bond as reading
+from bluezclient.storage import _bond as reading
 from bluezclient.storage import read_bond, read_bonds, restore, richer_bond, same_digests
-from bluezclient.storage.watch import BondWatcher
+from bluezclient.storage._watch import BondWatcher
 
 from .conftest import ADAPTER, PAD
 from .test_storage import HIDP, HOG, KEY, PAD_CACHE, PAD_INFO, REMOTE_INFO, bond, modes, place

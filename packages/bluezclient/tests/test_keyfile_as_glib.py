@@ -3,7 +3,7 @@
 import ctypes
 
 import pytest
-from bluezclient.storage import keyfile
+from bluezclient.storage import _keyfile as keyfile
 from hypothesis import example, given
 from hypothesis import strategies as st
 

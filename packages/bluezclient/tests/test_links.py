@@ -7,8 +7,8 @@ import asyncio
 import pytest
 from bluezclient import Address, Client, Link, Reason
 from bluezclient._connection.mgmt import Disconnection
-from bluezclient.properties import DEVICE
-from bluezclient.reasons import DisconnectCause
+from bluezclient._properties import DEVICE
+from bluezclient._reasons import DisconnectCause
 from bluezclient.testing import FakeBluez, LoopbackBroker
 
 from .conftest import ADAPTER, PAD, restart

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 from bluezclient.storage import Bond, reason_to_refuse, richer_bond, same_pairing
-from bluezclient.storage.richer_bond import same_keys
+from bluezclient.storage._richer_bond import same_keys
 from hypothesis import given
 from hypothesis import strategies as st
 

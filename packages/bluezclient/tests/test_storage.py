@@ -17,8 +17,8 @@ from bluezclient.storage import (
     read_bonds,
     restore,
 )
-from bluezclient.storage.kernel import KernelAdapter, parse_device_info, parse_device_list
-from bluezclient.storage.watch import BondSnapshot, BondWatcher, watch_bonds
+from bluezclient.storage._kernel import KernelAdapter, parse_device_info, parse_device_list
+from bluezclient.storage._watch import BondSnapshot, BondWatcher, watch_bonds
 from hypothesis import given
 from hypothesis import strategies as st
 

@@ -3,12 +3,10 @@
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from bluezclient._pairing.seen_devices import SeenDevice
-from bluezclient.address import Address, AddressError
-from bluezclient.battery import kernel_battery
-from bluezclient.classify import sleeps_when_idle
-from bluezclient.description import DeviceDescription
-from bluezclient.errors import (
+from bluezclient._address import Address, AddressError
+from bluezclient._battery import kernel_battery
+from bluezclient._description import DeviceDescription
+from bluezclient._errors import (
     AdapterBlocked,
     AdapterMissing,
     AdapterUnpowered,
@@ -33,10 +31,11 @@ from bluezclient.errors import (
     StaleKernelKey,
     Unavailable,
 )
-from bluezclient.host import HostProblem, host_problems
-from bluezclient.model import Adapter, Availability, Battery, Device, Link, State
-from bluezclient.readable import readable
-from bluezclient.reasons import (
+from bluezclient._host import HostProblem, host_problems
+from bluezclient._model import Adapter, Availability, Battery, Device, Link, State
+from bluezclient._pairing.seen_devices import SeenDevice
+from bluezclient._readable import readable
+from bluezclient._reasons import (
     AdapterStatus,
     DisconnectCause,
     Evidence,
@@ -46,12 +45,13 @@ from bluezclient.reasons import (
     is_benign,
     is_flapping,
 )
+from bluezclient.classify import sleeps_when_idle
 
 if TYPE_CHECKING:
+    from bluezclient._client import Client
     from bluezclient._pairing.agent import Capability, Prompt, PromptKind
     from bluezclient._pairing.agent_registration import AgentRegistration
     from bluezclient._pairing.pairing_window import PairingWindow
-    from bluezclient.client import Client
 else:
     # These names need dbus-fast, which takes half of the time to import this package. Everything
     # else, `bluezclient.storage` for one, works without it.

@@ -2,7 +2,7 @@
 
 import sys
 
-from bluezclient.cli import main
+from bluezclient._cli import main
 
 if __name__ == "__main__":
     sys.exit(main())

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from bluezclient.model import Device
+from bluezclient._model import Device
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,7 +12,7 @@ from typing import Any
 
 from bluezclient import Address
 from bluezclient.testing import FakeBluez, LoopbackBroker
-from bluezclient.testing.loopback import LoopbackBus
+from bluezclient.testing._loopback import LoopbackBus
 
 ADAPTER, DEVICE = "org.bluez.Adapter1", "org.bluez.Device1"
 _BLOCKED = {"Powered": False, "PowerState": "off-blocked"}

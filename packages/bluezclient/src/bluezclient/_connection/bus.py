@@ -17,14 +17,14 @@ from dbus_fast.aio import MessageBus
 from dbus_fast.errors import AuthError, DBusError, InvalidAddressError
 from dbus_fast.unpack import unpack_variants
 
-from bluezclient.errors import (
+from bluezclient._errors import (
     BluezError,
     BusLost,
     DeadlineExceeded,
     PermissionDenied,
     error_from_dbus,
 )
-from bluezclient.properties import PROPERTIES
+from bluezclient._properties import PROPERTIES
 
 BLUEZ = "org.bluez"
 DAEMON = "org.freedesktop.DBus"

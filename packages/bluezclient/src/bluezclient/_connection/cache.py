@@ -19,8 +19,8 @@ from sys import intern
 from typing import Any
 
 from bluezclient._connection.layered_map import LayeredMap
-from bluezclient.model import Adapter, Device, decode_adapter, decode_device, decode_objects
-from bluezclient.properties import ADAPTER, DEVICE
+from bluezclient._model import Adapter, Device, decode_adapter, decode_device, decode_objects
+from bluezclient._properties import ADAPTER, DEVICE
 
 Interfaces = dict[str, dict[str, Any]]
 

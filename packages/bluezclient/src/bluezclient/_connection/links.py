@@ -17,10 +17,9 @@ from collections import deque
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 
-from bluezclient.address import Address
-from bluezclient.classify import sleeps_when_idle
-from bluezclient.model import Adapter, Device, Link
-from bluezclient.reasons import (
+from bluezclient._address import Address
+from bluezclient._model import Adapter, Device, Link
+from bluezclient._reasons import (
     FLAP_LENGTH,
     FLAP_WINDOW,
     AdapterStatus,
@@ -31,6 +30,7 @@ from bluezclient.reasons import (
     disconnect_reason,
     is_flapping,
 )
+from bluezclient.classify import sleeps_when_idle
 
 Key = tuple[Address, Address]
 

@@ -16,9 +16,9 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from bluezclient import _hci
-from bluezclient.address import Address
-from bluezclient.errors import PermissionDenied, Unavailable
-from bluezclient.reasons import DisconnectCause
+from bluezclient._address import Address
+from bluezclient._errors import PermissionDenied, Unavailable
+from bluezclient._reasons import DisconnectCause
 
 _HCI_DEV_NONE = 0xFFFF
 _HCI_CHANNEL_CONTROL = 3

@@ -10,18 +10,18 @@ import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager, suppress
 
+from bluezclient._address import Address
 from bluezclient._connection.reconnect import ReconnectingClient
-from bluezclient._pairing.agent_registration import AgentRegistration
-from bluezclient._pairing.discovery import Discovery
-from bluezclient._pairing.silence import until_silent
-from bluezclient.address import Address
-from bluezclient.errors import (
+from bluezclient._errors import (
     BluezError,
     BusLost,
     Busy,
 )
-from bluezclient.model import Adapter
-from bluezclient.properties import ADAPTER
+from bluezclient._model import Adapter
+from bluezclient._pairing.agent_registration import AgentRegistration
+from bluezclient._pairing.discovery import Discovery
+from bluezclient._pairing.silence import until_silent
+from bluezclient._properties import ADAPTER
 
 
 class AdapterModes:

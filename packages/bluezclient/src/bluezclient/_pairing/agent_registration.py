@@ -15,11 +15,11 @@ from contextlib import asynccontextmanager, suppress
 
 from bluezclient._connection.bus import Connection, cancel, open_connection
 from bluezclient._connection.reconnect import ReconnectingClient
+from bluezclient._errors import BluezError, BusLost
+from bluezclient._model import State
 from bluezclient._pairing.agent import AGENT_PATH, Agent, Capability
 from bluezclient._pairing.resumable import Resumable
-from bluezclient.errors import BluezError, BusLost
-from bluezclient.model import State
-from bluezclient.properties import AGENT_MANAGER
+from bluezclient._properties import AGENT_MANAGER
 
 
 class AgentRegistration(Resumable[str]):

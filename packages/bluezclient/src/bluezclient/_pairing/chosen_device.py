@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from bluezclient._address import Address
 from bluezclient._connection.reconnect import ReconnectingClient
+from bluezclient._errors import AdapterUnpowered, DeadlineExceeded, DeviceUnknown
+from bluezclient._model import Device, State
 from bluezclient._pairing.pairing_attempt import Deadline
 from bluezclient._pairing.private_address import resolves
-from bluezclient.address import Address
-from bluezclient.errors import AdapterUnpowered, DeadlineExceeded, DeviceUnknown
-from bluezclient.model import Device, State
 
 
 class ChosenDevice:

@@ -14,8 +14,8 @@ from contextlib import suppress
 from dbus_fast import Variant
 
 from bluezclient._connection.bus import Connection
-from bluezclient.errors import Busy, CallFailed, DeviceGone
-from bluezclient.properties import ADAPTER
+from bluezclient._errors import Busy, CallFailed, DeviceGone
+from bluezclient._properties import ADAPTER
 
 # The largest value that bluetoothd accepts, in dB. Without an RSSI in the same filter it hides no
 # device (BlueZ `src/adapter.c`, `is_filter_match`).

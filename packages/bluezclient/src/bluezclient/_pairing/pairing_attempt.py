@@ -14,8 +14,7 @@ from contextlib import suppress
 
 from bluezclient._connection.bus import Connection, cancel
 from bluezclient._connection.reconnect import ReconnectingClient
-from bluezclient._pairing.agent import Approval
-from bluezclient.errors import (
+from bluezclient._errors import (
     AdapterMissing,
     AdapterUnpowered,
     BluezError,
@@ -26,8 +25,9 @@ from bluezclient.errors import (
     StaleKernelKey,
     Unavailable,
 )
-from bluezclient.model import Device, State
-from bluezclient.properties import ADAPTER, DEVICE
+from bluezclient._model import Device, State
+from bluezclient._pairing.agent import Approval
+from bluezclient._properties import ADAPTER, DEVICE
 
 # bluetoothd ends a bonding after 120 s (src/adapter.c, BONDING_TIMEOUT) and then always replies.
 PAIR_REPLY = 150.0

@@ -8,9 +8,9 @@ from __future__ import annotations
 from contextlib import suppress
 from pathlib import Path
 
-from bluezclient.address import Address
+from bluezclient._address import Address
 from bluezclient.storage import read_bond
-from bluezclient.storage.keyfile import parse
+from bluezclient.storage._keyfile import parse
 
 _RESOLVABLE = 0b01  # the first two bits of the address
 _KEY_SIZE = 16  # bytes

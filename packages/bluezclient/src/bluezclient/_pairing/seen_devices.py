@@ -9,10 +9,10 @@ import time
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from bluezclient.address import Address
+from bluezclient._address import Address
+from bluezclient._description import DeviceDescription
+from bluezclient._model import Device
 from bluezclient.classify import INPUT_KINDS, kind
-from bluezclient.description import DeviceDescription
-from bluezclient.model import Device
 
 MAX_SEEN = 64
 _WEAKEST = -128  # dBm

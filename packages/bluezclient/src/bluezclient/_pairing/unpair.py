@@ -7,9 +7,9 @@ from contextlib import suppress
 
 from bluezclient._connection.bus import cancel
 from bluezclient._connection.reconnect import ReconnectingClient
-from bluezclient.errors import DeviceUnknown
-from bluezclient.model import Device
-from bluezclient.properties import ADAPTER
+from bluezclient._errors import DeviceUnknown
+from bluezclient._model import Device
+from bluezclient._properties import ADAPTER
 
 
 async def remove_device(bluez: ReconnectingClient, device: Device) -> None:

@@ -13,9 +13,9 @@ from collections.abc import Callable, Mapping, Set
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
+from bluezclient._address import Address
+from bluezclient._errors import PermissionDenied
 from bluezclient._hci import COMMAND_COMPLETE, COMMAND_STATUS, open_replies
-from bluezclient.address import Address
-from bluezclient.errors import PermissionDenied
 from bluezclient.storage import kernel_adapters
 
 _HCIGETCONNLIST = 0x800448D4

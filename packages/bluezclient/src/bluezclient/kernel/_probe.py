@@ -9,7 +9,7 @@ from collections.abc import Collection
 from contextlib import closing
 
 from bluezclient import _hci
-from bluezclient.address import Address
+from bluezclient._address import Address
 from bluezclient.kernel import _links, _radios
 from bluezclient.kernel._liveness import ANSWER_WITHIN, LONGEST_POSTPONEMENT
 from bluezclient.kernel._radios import CountedRadio

@@ -9,8 +9,8 @@ from dataclasses import dataclass, fields
 from functools import cache
 
 from bluezclient import _hci
-from bluezclient.address import Address
-from bluezclient.model import State
+from bluezclient._address import Address
+from bluezclient._model import State
 
 _log = logging.getLogger("bluezclient.kernel")
 

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from bluezclient.model import State
+from bluezclient._model import State
 
 SWITCHES = Path("/sys/class/rfkill")
 

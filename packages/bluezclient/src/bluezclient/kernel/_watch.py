@@ -11,12 +11,12 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 
 from bluezclient import _hci
-from bluezclient.address import Address
+from bluezclient._address import Address
+from bluezclient._model import State
 from bluezclient.kernel import _links, _radios
 from bluezclient.kernel._liveness import ANSWER_WITHIN, Liveness, Signs, next_liveness
 from bluezclient.kernel._probe import Probe
 from bluezclient.kernel._radios import CountedRadio, KernelRadio
-from bluezclient.model import State
 
 _log = logging.getLogger("bluezclient.kernel")
 

@@ -3,18 +3,18 @@
 Files are copied byte for byte, and parsed only to check them.
 """
 
-from bluezclient.storage.bond import (
+from bluezclient.storage._bond import (
     AdapterFiles,
     Bond,
     read_adapter_files,
     read_bond,
     read_bonds,
 )
-from bluezclient.storage.invalid_bond import reason_to_refuse
-from bluezclient.storage.kernel import KernelAdapter, has_bluetooth_sockets, kernel_adapters
-from bluezclient.storage.restore import RestoreReport, restore
-from bluezclient.storage.richer_bond import key_digests, richer_bond, same_digests, same_pairing
-from bluezclient.storage.watch import BondSnapshot, watch_bonds
+from bluezclient.storage._invalid_bond import reason_to_refuse
+from bluezclient.storage._kernel import KernelAdapter, has_bluetooth_sockets, kernel_adapters
+from bluezclient.storage._restore import RestoreReport, restore
+from bluezclient.storage._richer_bond import key_digests, richer_bond, same_digests, same_pairing
+from bluezclient.storage._watch import BondSnapshot, watch_bonds
 
 __all__ = [
     "AdapterFiles",

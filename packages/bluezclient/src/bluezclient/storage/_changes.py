@@ -17,8 +17,8 @@ from pathlib import Path
 
 import inotify_simple  # type: ignore[import-untyped]
 
-from bluezclient.address import Address, AddressError
-from bluezclient.storage.bond import (
+from bluezclient._address import Address, AddressError
+from bluezclient.storage._bond import (
     CACHE,
     TEMPORARY,
     _fingerprint,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bluezclient.storage.keyfile import Sections
+from bluezclient.storage._keyfile import Sections
 
 
 def with_new_names(info: Sections) -> Sections:

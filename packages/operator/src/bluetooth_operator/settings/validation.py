@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
 from bluezclient import readable
-from bluezclient.storage.keyfile import parse
+from bluezclient.storage._keyfile import parse
 
 from .known_keys import INPUT, KEYS, MAIN, Key
 

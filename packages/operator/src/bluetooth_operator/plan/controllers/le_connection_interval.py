@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bluezclient import Device, classify
-from bluezclient.storage import keyfile
+from bluezclient.storage import _keyfile as keyfile
 
 from ...claims.input_kind import ANNOUNCED_GAMEPADS
 from ...settings.defaults import GAMEPAD, Timing, timing

@@ -14,17 +14,17 @@ from rich.console import Group
 from rich.live import Live
 from rich.text import Text
 
+from bluezclient._address import Address, AddressError
+from bluezclient._cli.output import Output, plain, table
+from bluezclient._cli.prompts import TerminalPrompts
+from bluezclient._client import Client
 from bluezclient._connection.bus import cancel
+from bluezclient._description import DeviceDescription
+from bluezclient._errors import AdapterMissing, BluezError, PermissionDenied
+from bluezclient._model import Adapter, Availability, Device, Link, State
 from bluezclient._pairing.pairing_window import PairingWindow
-from bluezclient.address import Address, AddressError
 from bluezclient.classify import kind
-from bluezclient.cli.output import Output, plain, table
-from bluezclient.cli.prompts import TerminalPrompts
-from bluezclient.client import Client
-from bluezclient.description import DeviceDescription
-from bluezclient.errors import AdapterMissing, BluezError, PermissionDenied
 from bluezclient.kernel import with_blocks
-from bluezclient.model import Adapter, Availability, Device, Link, State
 from bluezclient.storage import Bond, read_bonds
 
 Command = Callable[[argparse.Namespace, Output], Coroutine[None, None, int]]

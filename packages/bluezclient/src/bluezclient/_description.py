@@ -11,9 +11,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from bluezclient import classify
-from bluezclient.model import Device
-from bluezclient.readable import readable
-from bluezclient.storage import keyfile
+from bluezclient._model import Device
+from bluezclient._readable import readable
+from bluezclient.storage import _keyfile as keyfile
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

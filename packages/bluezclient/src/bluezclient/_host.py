@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from bluezclient.storage.keyfile import KeyFileError, parse
+from bluezclient.storage._keyfile import KeyFileError, parse
 
 UHID = Path("/dev/uhid")
 INPUT_CONF = Path("/etc/bluetooth/input.conf")

@@ -13,9 +13,9 @@ from enum import StrEnum
 from types import MappingProxyType
 from typing import Any
 
-from bluezclient.address import Address, AddressError
-from bluezclient.errors import AdapterMissing, DeviceAmbiguous, DeviceUnknown
-from bluezclient.properties import (
+from bluezclient._address import Address, AddressError
+from bluezclient._errors import AdapterMissing, DeviceAmbiguous, DeviceUnknown
+from bluezclient._properties import (
     ADAPTER,
     ADAPTER_PROPERTIES,
     BATTERY,
@@ -26,8 +26,8 @@ from bluezclient.properties import (
     INPUT_PROPERTIES,
     Prop,
 )
-from bluezclient.readable import readable
-from bluezclient.reasons import Reason
+from bluezclient._readable import readable
+from bluezclient._reasons import Reason
 
 Extra = Mapping[str, object]
 # The default DeviceID of bluetoothd (BlueZ src/main.c): the vendor is the Linux Foundation, the

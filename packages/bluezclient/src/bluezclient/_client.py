@@ -8,17 +8,11 @@ from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppres
 from functools import partial
 from pathlib import Path
 
+from bluezclient._address import Address
 from bluezclient._connection.bus import Connector, open_connection, system_bus
 from bluezclient._connection.links import LinkTracker
 from bluezclient._connection.reconnect import ReconnectingClient
-from bluezclient._pairing.agent import Capability, PromptHandler
-from bluezclient._pairing.agent_registration import AgentRegistration, agent_registration
-from bluezclient._pairing.discovery import Discovery
-from bluezclient._pairing.pairing_window import PairingWindow, pairing_window
-from bluezclient._pairing.private_address import RemovedKeys, identity_key
-from bluezclient._pairing.unpair import remove_device
-from bluezclient.address import Address
-from bluezclient.errors import (
+from bluezclient._errors import (
     AdapterUnpowered,
     BluezError,
     Busy,
@@ -26,8 +20,14 @@ from bluezclient.errors import (
     DeviceInitiatesConnection,
     NotBonded,
 )
-from bluezclient.model import Adapter, Device, State
-from bluezclient.properties import ADAPTER, DEVICE
+from bluezclient._model import Adapter, Device, State
+from bluezclient._pairing.agent import Capability, PromptHandler
+from bluezclient._pairing.agent_registration import AgentRegistration, agent_registration
+from bluezclient._pairing.discovery import Discovery
+from bluezclient._pairing.pairing_window import PairingWindow, pairing_window
+from bluezclient._pairing.private_address import RemovedKeys, identity_key
+from bluezclient._pairing.unpair import remove_device
+from bluezclient._properties import ADAPTER, DEVICE
 
 _CHANGING_POWER = ("off-enabling", "on-disabling")
 _POWER_PAUSE = 1.0  # seconds between two attempts to change the power

@@ -42,7 +42,7 @@ async def fake_bluez(broker: LoopbackBroker) -> AsyncIterator[FakeBluez]:
 @pytest.fixture
 def private_bus_address() -> Iterator[str]:
     """The address of a private dbus-daemon; the test is skipped if that is not installed."""
-    from bluezclient.testing.privatebus import PrivateBusError, private_bus
+    from bluezclient.testing._privatebus import PrivateBusError, private_bus
 
     try:
         with private_bus() as address:

@@ -19,15 +19,15 @@ from pathlib import Path
 from types import MappingProxyType
 from typing import Literal
 
-from bluezclient.address import Address
-from bluezclient.storage.bond import (
+from bluezclient._address import Address
+from bluezclient.storage._bond import (
     CACHE,
     INFO,
     Bond,
     adapter_directory,
     read_bond,
 )
-from bluezclient.storage.invalid_bond import reason_to_refuse
+from bluezclient.storage._invalid_bond import reason_to_refuse
 
 
 @dataclass(frozen=True, slots=True)

@@ -19,16 +19,16 @@ from typing import Any, ClassVar
 from dbus_fast import Message, MessageType
 from dbus_fast.aio import MessageBus
 
+from bluezclient._address import Address
 from bluezclient._connection.bus import BLUEZ, DAEMON, DAEMON_PATH, Bus
-from bluezclient.address import Address
-from bluezclient.properties import (
+from bluezclient._properties import (
     ADAPTER,
     AGENT,
     AGENT_MANAGER,
     DEVICE,
     PROPERTIES,
 )
-from bluezclient.testing.fakeobjects import TABLE, Failure, FakeObjects
+from bluezclient.testing._fakeobjects import TABLE, Failure, FakeObjects
 
 
 @dataclass(slots=True)

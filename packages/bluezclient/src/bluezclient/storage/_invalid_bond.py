@@ -10,9 +10,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from bluezclient.address import Address
-from bluezclient.storage._old_groups import with_new_names
-from bluezclient.storage.bond import (
+from bluezclient._address import Address
+from bluezclient.storage._bond import (
     INFO,
     KEY,
     LINK_KEY,
@@ -21,7 +20,8 @@ from bluezclient.storage.bond import (
     cable_paired,
     usable_keys,
 )
-from bluezclient.storage.keyfile import KeyFileError, Sections, parse
+from bluezclient.storage._keyfile import KeyFileError, Sections, parse
+from bluezclient.storage._old_groups import with_new_names
 
 _FILE_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_-]{0,63}")
 _KEY_GROUPS = (LINK_KEY, *LONG_TERM_KEYS, "SlaveLongTermKey", "IdentityResolvingKey")

@@ -11,8 +11,8 @@ import sys
 
 from rich.live import Live
 
+from bluezclient._cli.output import Output
 from bluezclient._pairing.agent import Prompt, PromptKind
-from bluezclient.cli.output import Output
 
 
 class TerminalPrompts:

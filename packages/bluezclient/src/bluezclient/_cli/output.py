@@ -12,7 +12,7 @@ from rich.console import Console, Group
 from rich.table import Table
 from rich.text import Text
 
-from bluezclient.address import Address
+from bluezclient._address import Address
 
 
 def plain(value: object) -> Any:

@@ -8,10 +8,10 @@ from contextlib import closing
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from bluezclient.address import Address
+from bluezclient._address import Address
+from bluezclient.storage._bond import Bond, read_bond
 from bluezclient.storage._changes import Changes
-from bluezclient.storage.bond import Bond, read_bond
-from bluezclient.storage.richer_bond import same_keys
+from bluezclient.storage._richer_bond import same_keys
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,8 +12,8 @@ import struct
 from dataclasses import dataclass
 
 from bluezclient import _hci
-from bluezclient.address import Address
-from bluezclient.errors import PermissionDenied
+from bluezclient._address import Address
+from bluezclient._errors import PermissionDenied
 
 # struct hci_dev_info: u16 index, char name[8], bdaddr[6] lowest octet first, and more.
 _INFO_ADDRESS = slice(10, 16)

@@ -12,8 +12,8 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-from bluezclient.address import Address
-from bluezclient.model import Battery
+from bluezclient._address import Address
+from bluezclient._model import Battery
 
 POWER_SUPPLIES = Path("/sys/class/power_supply")
 _LEVELS = {"Critical": 5, "Low": 10, "Normal": 55, "High": 70, "Full": 100}  # in percent

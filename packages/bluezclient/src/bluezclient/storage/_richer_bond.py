@@ -9,9 +9,9 @@ from __future__ import annotations
 import hashlib
 from collections.abc import Mapping
 
+from bluezclient.storage._bond import CACHE, INFO, Bond
+from bluezclient.storage._keyfile import KeyFileError, parse, with_lost_sections
 from bluezclient.storage._old_groups import with_new_names
-from bluezclient.storage.bond import CACHE, INFO, Bond
-from bluezclient.storage.keyfile import KeyFileError, parse, with_lost_sections
 
 
 def richer_bond(new: Bond, old: Bond) -> Bond:

@@ -12,11 +12,11 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import bluezclient
+from bluezclient._address import Address, AddressError
+from bluezclient._cli import commands
+from bluezclient._cli.output import Output
+from bluezclient._errors import BluezError
 from bluezclient._pairing.agent import Capability
-from bluezclient.address import Address, AddressError
-from bluezclient.cli import commands
-from bluezclient.cli.output import Output
-from bluezclient.errors import BluezError
 
 _HELP = """\
 Show the state of bluetoothd, pair and unpair devices, and check the bonds on disk.

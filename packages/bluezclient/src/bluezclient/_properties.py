@@ -127,7 +127,7 @@ def as_markdown() -> str:
         "or `Battery` that contains the value of each. The type is the D-Bus signature. Properties",
         "that bluezclient does not know are in the field `extra`.",
         "",
-        "`bluezclient.properties.as_markdown()` generates this page.",
+        "`bluezclient._properties.as_markdown()` generates this page.",
         "",
     ]
     for interface, table in TABLES.items():

@@ -10,7 +10,7 @@ from typing import Any, ClassVar
 from dbus_fast import Message, Variant
 
 from bluezclient._connection.bus import Bus
-from bluezclient.properties import OBJECT_MANAGER, PROPERTIES, TABLES
+from bluezclient._properties import OBJECT_MANAGER, PROPERTIES, TABLES
 
 TABLE = {(name, prop.name): prop for name, table in TABLES.items() for prop in table}
 

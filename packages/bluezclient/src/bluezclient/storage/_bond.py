@@ -21,10 +21,10 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from types import MappingProxyType
 
-from bluezclient.address import Address, AddressError
+from bluezclient._address import Address, AddressError
 from bluezclient.classify import is_input_device
+from bluezclient.storage._keyfile import KeyFileError, Sections, items, number, parse
 from bluezclient.storage._old_groups import with_new_names
-from bluezclient.storage.keyfile import KeyFileError, Sections, items, number, parse
 
 INFO = "info"
 CACHE = "cache"

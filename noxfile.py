@@ -69,10 +69,10 @@ def shared_environment(session: nox.Session) -> dict[str, str]:
         lock_file.FILE,
         # An editable installation does not follow changes of these.
         ROOT / "packages/draplugin/src/_draplugin_pytest.py",
-        ROOT / "packages/uinputrelay/src/uinputrelay/forwarding/forward.c",
+        ROOT / "packages/uinputrelay/src/uinputrelay/_forwarding/forward.c",
     ]
     done = SHARED / f"done-{key(f'{ROOT} {sys.version} {lock_file.is_ignored()}', *inputs)}"
-    compiled = ROOT / "packages/uinputrelay/src/uinputrelay/forwarding/forward.so"
+    compiled = ROOT / "packages/uinputrelay/src/uinputrelay/_forwarding/forward.so"
     SHARED.parent.mkdir(exist_ok=True)
     with hold(SHARED.with_suffix(".lock")):  # ./dev runs several sessions at the same time
         if not (done.exists() and compiled.exists()):

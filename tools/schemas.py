@@ -12,7 +12,7 @@ from typing import Any
 import inputid
 from bluetooth_operator import names
 from bluetooth_operator.claims import parameters
-from uinputrelay.lights import PLAYERS
+from uinputrelay._lights import PLAYERS
 
 from tools.manifests import Manifest
 from tools.reference import definitions

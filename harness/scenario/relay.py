@@ -6,7 +6,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
 
-from uinputrelay.client import Client
+from uinputrelay._client import Client
 
 from harness.scenario.system import RELAY_SOCKET, relay_command
 from harness.vm.daemon import Daemon

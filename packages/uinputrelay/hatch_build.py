@@ -15,7 +15,7 @@ from typing import Any
 
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
-SOURCE = "src/uinputrelay/forwarding/forward.c"
+SOURCE = "src/uinputrelay/_forwarding/forward.c"
 OPTIONS = ("-std=gnu11", "-O2", "-Wall", "-Wextra", "-shared", "-fPIC", "-s")
 
 
@@ -32,7 +32,7 @@ class CompileHook(BuildHookInterface[Any]):
                 raise
             self.app.display_warning(f"building without forward.so, which saves CPU time: {error}")
             return
-        build_data["force_include"][str(result)] = "uinputrelay/forwarding/forward.so"
+        build_data["force_include"][str(result)] = "uinputrelay/_forwarding/forward.so"
         build_data["pure_python"] = False
         platform = sysconfig.get_platform().replace("-", "_").replace(".", "_")
         build_data["tag"] = f"py3-none-{platform}"

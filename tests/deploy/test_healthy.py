@@ -8,7 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from uinputrelay.health import Health
+from uinputrelay._health import Health
 
 from tools.manifests import DEPLOY
 

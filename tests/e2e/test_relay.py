@@ -11,7 +11,7 @@ import evdev
 import pytest
 from evdev import ecodes
 from uinputrelay import DesiredNode, DesiredPeripheral, DesiredState, NodeState, Observed
-from uinputrelay.client import Client
+from uinputrelay._client import Client
 
 from harness.bluetooth import inputs
 from harness.bluetooth.bluez import Bluetoothctl

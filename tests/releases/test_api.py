@@ -90,7 +90,7 @@ def test_a_release_keeps_the_promises_of_all_earlier_releases(tmp_path, release,
 
 def test_a_name_that_no_release_has_is_exported_and_documented_or_else_private() -> None:
     today = {item.name for item in python_names.all_names()}
-    assert "uinputrelay.forwarding" in today
+    assert "uinputrelay._forwarding" in today
     released = {item.name for both in LISTINGS.values() for items in both for item in items}
     exports = set(new_names.exported())
     pages = [(ROOT / it).read_text() for it in manual.pages()]

@@ -18,7 +18,7 @@ from bluezclient import Address, Client
 from bluezclient.testing import FakeBluez, Peer
 from draplugin.conformance.harness import start_harness
 from uinputrelay import NodeState, Observed, PeripheralState
-from uinputrelay.daemon import Daemon
+from uinputrelay._daemon import Daemon
 
 from tools.compatibility.__main__ import copy_examples
 from tools.compatibility.values import GAMEPAD, RADIO

@@ -15,12 +15,13 @@ from bluetooth_operator.claims.prepared import (
     prepared_controllers,
 )
 from draplugin import cdi
-from uinputrelay import Axis, DesiredNode, DesiredPeripheral, DesiredState, ReservedNumber, protocol
-from uinputrelay.engine import _kept
-from uinputrelay.feedback._rumble import Rumble
-from uinputrelay.handover._memory_file import memory_file
-from uinputrelay.handover._store import DescriptorStore, Kept
-from uinputrelay.model import MirrorId
+from uinputrelay import Axis, DesiredNode, DesiredPeripheral, DesiredState, ReservedNumber
+from uinputrelay import _protocol as protocol
+from uinputrelay._engine import kept as _kept
+from uinputrelay._feedback.rumble import Rumble
+from uinputrelay._handover.memory_file import memory_file
+from uinputrelay._handover.store import DescriptorStore, Kept
+from uinputrelay._model import MirrorId
 
 from tools.compatibility.samples import SNAPSHOT
 from tools.compatibility.samples.claim_options import EFFECTS, OBSERVED

@@ -17,12 +17,13 @@ from kubectl_bluetooth.cluster.stored_keys import Objects
 from kubectl_bluetooth.commands.keys.restore_plan import Restore
 from kubectl_bluetooth.model import objects
 from kubectl_bluetooth.model.claims.selection import Selection
-from uinputrelay import ReservedNumber, protocol
-from uinputrelay._hidraw._mirror import HidrawMirror
-from uinputrelay._hidraw._requests import Requests
-from uinputrelay.engine._kept import KeptMirrors
-from uinputrelay.handover._memory_file import memory_file
-from uinputrelay.handover._store import DescriptorStore, Kept
+from uinputrelay import ReservedNumber
+from uinputrelay import _protocol as protocol
+from uinputrelay._engine.kept import KeptMirrors
+from uinputrelay._handover.memory_file import memory_file
+from uinputrelay._handover.store import DescriptorStore, Kept
+from uinputrelay._hidraw.mirror import HidrawMirror
+from uinputrelay._hidraw.requests import Requests
 
 from tools.compatibility.samples.hidraw_and_cable import (
     EFFECTS,

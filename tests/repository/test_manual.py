@@ -19,7 +19,7 @@ import inputid._cli
 import kubectl_bluetooth.__main__
 import nox.registry
 import pytest
-import uinputrelay.cli
+import uinputrelay._cli
 import yaml
 from draplugin.explain.lint import Context, is_checked, lint
 
@@ -39,7 +39,7 @@ PROGRAMS: dict[str, Callable[[list[str]], int]] = {
     "bluezclient": bluezclient._cli.main,
     "draplugin": draplugin.cli.main,
     "inputid": inputid._cli.main,
-    "uinputrelay": uinputrelay.cli.main,
+    "uinputrelay": uinputrelay._cli.main,
 }
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from uinputrelay import DesiredNode, DesiredPeripheral, DesiredState, Observed
-from uinputrelay.client import Client
+from uinputrelay._client import Client
 
 from harness.bluetooth.bluez import Bluetoothctl
 from harness.bluetooth.controllers import DualSense, forkserver

@@ -22,7 +22,7 @@ from .signatures import accepts, as_text
 
 LIBRARIES = ("inputid", "bluezclient", "uinputrelay", "draplugin")
 # A library for ctypes, which pkgutil takes for a module because of its suffix.
-_C_LIBRARY = "uinputrelay.forwarding.forward"
+_C_LIBRARY = "uinputrelay._forwarding.forward"
 # The special methods that count as public, because Python calls them for a program, as in `async
 # with`.
 _PROTOCOLS = frozenset(

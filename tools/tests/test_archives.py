@@ -8,7 +8,7 @@ import pytest
 
 from tools.images import build
 
-RELAY = "packages/uinputrelay/src/uinputrelay/daemon.py"
+RELAY = "packages/uinputrelay/src/uinputrelay/_daemon.py"
 
 
 def test_two_checkouts_with_other_code_keep_their_own_archives(

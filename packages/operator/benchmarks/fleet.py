@@ -25,7 +25,7 @@ from bluetooth_operator import names
 from bluezclient.testing import FakeBluez, private_bus
 from draplugin.kube import LEASES, NODES, Api
 from draplugin.testing import FakeKubelet
-from uinputrelay.daemon import Daemon
+from uinputrelay._daemon import Daemon
 
 from harness.cluster.controlplane import ControlPlane, start
 from harness.cpu_time import cpu_nanoseconds

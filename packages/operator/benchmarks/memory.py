@@ -33,7 +33,7 @@ from draplugin.kube import NODES, Api
 from draplugin.testing import FakeKubelet
 from tests.api.conftest import FakeRelay
 from uinputrelay import DesiredState, NodeState, Observed, PeripheralState
-from uinputrelay.daemon import Daemon
+from uinputrelay._daemon import Daemon
 
 from harness.cluster.controlplane import ControlPlane, start
 from harness.scenario import load

@@ -13,7 +13,7 @@ from draplugin import Allocation, ClaimRef, PreparedClaim, Refused
 from draplugin.api import ResourceClaim, codec
 from draplugin.driver.cdi import Store
 from uinputrelay import AbsInfo, ReservedNumber, Snapshot
-from uinputrelay.mirrors._split import keyboard_part
+from uinputrelay._mirrors.split import keyboard_part
 
 from .conftest import PAD_NODE, REMOTE_NODE, mirror
 from .test_kubelet import PAD, claim

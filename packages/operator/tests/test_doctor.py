@@ -33,7 +33,8 @@ from bluetooth_operator.doctor.radio_checks import (
 from bluezclient import Address, Availability, State
 from bluezclient.storage import KernelAdapter
 from bluezclient.testing import FakeBluez
-from uinputrelay import Observed, PeripheralState, protocol
+from uinputrelay import Observed, PeripheralState
+from uinputrelay import _protocol as protocol
 
 Check = Callable[[Facts], Iterator[Finding]]
 OK, PROBLEM, HIDDEN = "ok", "problem", "not visible here"

@@ -114,7 +114,7 @@ async def test_the_key_of_a_bond_is_never_in_the_log(
 
 
 def test_only_our_own_packages_write_debug_messages() -> None:
-    own = ["bluetooth_operator.loop", "bluezclient", "draplugin.kube", "uinputrelay.client"]
+    own = ["bluetooth_operator.loop", "bluezclient", "draplugin.kube", "uinputrelay._client"]
     program = """
 import logging, sys
 from bluetooth_operator import logs

@@ -13,7 +13,7 @@ import pytest
 from bluetooth_operator.act import relay_connection
 from bluetooth_operator.act.relay_connection import RelayConnection
 from uinputrelay import Client, DesiredPeripheral, DesiredState, Observed, PeripheralState
-from uinputrelay.daemon import Daemon
+from uinputrelay._daemon import Daemon
 
 PAD = DesiredState((DesiredPeripheral("A0:AB:51:33:B7:12"),))
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import struct
 
-from uinputrelay.kernel._state import State
+from uinputrelay._kernel.state import State
 
 EVENT = struct.Struct("@qqHHi")
 

@@ -5,8 +5,8 @@ from types import SimpleNamespace
 
 import pytest
 from uinputrelay import DesiredNode, DesiredPeripheral, Snapshot
-from uinputrelay.engine._cables import Cables
-from uinputrelay.inputs._cable import addresses_on_usb, as_on_radio, claiming, refused_devices
+from uinputrelay._engine.cables import Cables
+from uinputrelay._inputs.cable import addresses_on_usb, as_on_radio, claiming, refused_devices
 
 FILES = {
     "0003:054C:0CE6.0001/uevent": b"HID_NAME=\xff\nHID_UNIQ=a0:ab:51:33:b7:01\n",

@@ -17,8 +17,9 @@ import inputid
 import pytest
 import uinputrelay
 from inputid import codes
-from uinputrelay import Axis, NodeState, Observed, PeripheralState, Snapshot, protocol
-from uinputrelay.cli import _parser, main
+from uinputrelay import Axis, NodeState, Observed, PeripheralState, Snapshot
+from uinputrelay import _protocol as protocol
+from uinputrelay._cli import _parser, main
 
 
 def test_the_version_names_inputid_and_python(capsys: pytest.CaptureFixture[str]) -> None:
@@ -167,6 +168,6 @@ def test_a_32_bit_system_is_refused(arguments, monkeypatch, capsys):
 def test_status_survives_a_latin_1_terminal(relay: str, monkeypatch: pytest.MonkeyPatch) -> None:
     terminal = io.TextIOWrapper(io.BytesIO(), "latin-1", write_through=True)
     monkeypatch.setattr(sys, "stdout", terminal)
-    monkeypatch.setattr("uinputrelay.cli._describe", lambda _: "Küche リモコン")
+    monkeypatch.setattr("uinputrelay._cli._describe", lambda _: "Küche リモコン")
     assert main(["status", "--socket", relay]) == 0
     assert "Küche ????".encode("latin-1") in terminal.buffer.getvalue()

@@ -24,9 +24,11 @@ from uinputrelay import (
     Observed,
     PeripheralState,
     SupersededError,
-    protocol,
 )
-from uinputrelay.daemon import Daemon, SocketInUseError, listen
+from uinputrelay import (
+    _protocol as protocol,
+)
+from uinputrelay._daemon import Daemon, SocketInUseError, listen
 
 FIRST = DesiredState((DesiredPeripheral("A0:AB:51:33:B7:12"),))
 SECOND = DesiredState((DesiredPeripheral("A0:AB:51:33:B7:13"),))
@@ -404,7 +406,7 @@ async def test_a_client_keeps_the_last_error(path: Path) -> None:
 
 
 async def test_another_user_may_not_connect(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("uinputrelay.daemon.peer_uid", lambda _: os.geteuid() + 1)
+    monkeypatch.setattr("uinputrelay._daemon.peer_uid", lambda _: os.geteuid() + 1)
     async with _served(path) as engine:
         peer = await Peer.connect(path)
         await peer.send(protocol.desired_line(FIRST))

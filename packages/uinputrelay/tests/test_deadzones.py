@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 from uinputrelay import AbsInfo, Snapshot
-from uinputrelay.forwarding._deadzones import DeadZones, dead_zones
-from uinputrelay.kernel import _ioctls
+from uinputrelay._forwarding.deadzones import DeadZones, dead_zones
+from uinputrelay._kernel import ioctls
 
 X, Z, RX, HAT0X = 0, 2, 3, 16
 SYN, SCAN = (0, 0, 0), (4, 4, 3)
@@ -38,5 +38,5 @@ def test_a_position_within_the_flat_is_reported_as_the_centre(position: int, rep
     zones = DeadZones({X: (8, 128)})
     assert zones.positions({X: position, RX: position}) == {X: reported, RX: position}
     events = [(3, X, position), (3, RX, position), SCAN, SYN]
-    changed = _ioctls.decode(zones.events(_ioctls.encode(events)))
+    changed = ioctls.decode(zones.events(ioctls.encode(events)))
     assert changed == [(3, X, reported), *events[1:]]

@@ -9,7 +9,7 @@ import threading
 from collections.abc import Iterator
 
 import pytest
-from uinputrelay.handover._store import DescriptorStore, Kept, receive, send
+from uinputrelay._handover.store import DescriptorStore, Kept, receive, send
 
 
 @pytest.fixture

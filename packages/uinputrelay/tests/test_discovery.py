@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from uinputrelay.inputs._discovery import Discovery, InputNode
-from uinputrelay.mirrors._numbers import used_minors
+from uinputrelay._inputs.discovery import Discovery, InputNode
+from uinputrelay._mirrors.numbers import used_minors
 
 
 class Inputs:

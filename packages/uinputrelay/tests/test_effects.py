@@ -7,8 +7,8 @@ from evdev import ff
 from hypothesis import given
 from hypothesis import strategies as st
 from inputid import codes
-from uinputrelay.feedback._effects import FULL, OFF, SIZE, Effect, Effects
-from uinputrelay.feedback._requests import effect_of
+from uinputrelay._feedback.effects import FULL, OFF, SIZE, Effect, Effects
+from uinputrelay._feedback.requests import effect_of
 
 ON = (4000, 2000)
 ENDLESS, SHORT = Effect(*ON), Effect(*ON, delay=250, length=500)

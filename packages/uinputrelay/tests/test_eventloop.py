@@ -11,8 +11,8 @@ from dataclasses import dataclass, field
 from types import SimpleNamespace
 
 import pytest
-from uinputrelay.engine import _eventloop
-from uinputrelay.engine._eventloop import IMMEDIATELY, NEVER, RESYNC, EventLoop
+from uinputrelay._engine import eventloop
+from uinputrelay._engine.eventloop import IMMEDIATELY, NEVER, RESYNC, EventLoop
 
 
 @dataclass
@@ -141,7 +141,7 @@ def test_the_loop_reconciles_after_an_unexpected_error(
         owner.loop.stop()
         raise RuntimeError("a defect")
 
-    monkeypatch.setattr(_eventloop, "RETRY", 0.0)
+    monkeypatch.setattr(eventloop, "RETRY", 0.0)
     monkeypatch.setattr(owner.loop, "_on_wake", fail)
     owner.loop.wake()
     owner.loop.run()
@@ -162,7 +162,7 @@ def test_repeated_exceptions_get_growing_pauses_and_one_traceback(monkeypatch, c
         elif error := outcomes.pop(0):
             raise error
 
-    monkeypatch.setattr(_eventloop.time, "sleep", pauses.append)
+    monkeypatch.setattr(eventloop.time, "sleep", pauses.append)
     loop = EventLoop(reconcile=lambda: None, on_wake=apply, on_look=print)
     loop.wake()
     loop.run()

@@ -8,9 +8,9 @@ from collections.abc import Iterator
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from uinputrelay.forwarding._deadzones import DeadZones
-from uinputrelay.forwarding._forwarder import Forwarder, last_report, lost_at
-from uinputrelay.kernel._state import State
+from uinputrelay._forwarding.deadzones import DeadZones
+from uinputrelay._forwarding.forwarder import Forwarder, last_report, lost_at
+from uinputrelay._kernel.state import State
 
 from .pipes import EVENT, MirrorPipe, NodePipe, raw
 

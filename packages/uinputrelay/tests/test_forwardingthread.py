@@ -13,13 +13,13 @@ from queue import SimpleQueue
 
 import pytest
 from uinputrelay import AbsInfo, Snapshot
-from uinputrelay.forwarding._deadzones import DeadZones
-from uinputrelay.forwarding._forwarder import Forwarder
-from uinputrelay.forwarding._thread import LIBRARY, ForwardingThread
-from uinputrelay.forwarding._translation import translation
-from uinputrelay.forwarding._use import Uses, touch_test
-from uinputrelay.kernel._ioctls import decode
-from uinputrelay.kernel._state import State
+from uinputrelay._forwarding.deadzones import DeadZones
+from uinputrelay._forwarding.forwarder import Forwarder
+from uinputrelay._forwarding.thread import LIBRARY, ForwardingThread
+from uinputrelay._forwarding.translation import translation
+from uinputrelay._forwarding.use import Uses, touch_test
+from uinputrelay._kernel.ioctls import decode
+from uinputrelay._kernel.state import State
 
 from .gamepads import DUALSENSE, XBOX, XBOX_ONE
 from .pipes import MirrorPipe, NodePipe, raw

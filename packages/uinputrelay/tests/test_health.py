@@ -6,8 +6,8 @@ import logging
 from pathlib import Path
 
 import pytest
-from uinputrelay.health import Health
-from uinputrelay.mirrors._uinput import uinput_problem
+from uinputrelay._health import Health
+from uinputrelay._mirrors.uinput import uinput_problem
 
 
 def test_each_change_is_logged_once(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:

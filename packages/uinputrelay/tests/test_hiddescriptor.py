@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from uinputrelay.mirrors._hiddescriptor import report_descriptor
+from uinputrelay._mirrors.hiddescriptor import report_descriptor
 
 # Each line is an item of HID 1.11, section 6.2.2, written by hand.
 KEYBOARD_WITH_WHEEL = """

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from uinputrelay.inputs._addresses import HidDevices, read_event
+from uinputrelay._inputs.addresses import HidDevices, read_event
 
 ADDRESS, CLAIMED, ADAPTER = "a0:ab:51:33:b7:12", "a0:ab:51:33:b7:13", "04:4a:69:66:92:27"
 ORIGINAL = {"HID_UNIQ": ADDRESS, "HID_PHYS": ADAPTER}

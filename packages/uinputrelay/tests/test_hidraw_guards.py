@@ -10,10 +10,13 @@ from unittest.mock import MagicMock, Mock
 
 import pytest
 from uinputrelay import DesiredPeripheral, DesiredState, HidrawState, ReservedNumber, Snapshot
-from uinputrelay._hidraw import _device, _gamepad, _kernellog, _mirror
-from uinputrelay._hidraw._filter import DUALSENSE, DUALSHOCK
-from uinputrelay._hidraw._requests import Requests
-from uinputrelay.engine import _hidraw
+from uinputrelay._engine import hidraw
+from uinputrelay._hidraw import device as _device
+from uinputrelay._hidraw import gamepad as _gamepad
+from uinputrelay._hidraw import kernellog
+from uinputrelay._hidraw import mirror as _mirror
+from uinputrelay._hidraw.filter import DUALSENSE, DUALSHOCK
+from uinputrelay._hidraw.requests import Requests
 
 from .test_hidraw_filter import GREEN, RUMBLE, WEAPON, signed
 
@@ -162,15 +165,15 @@ def devices(monkeypatch):
         return os.open(os.devnull, os.O_RDWR), state
 
     monkeypatch.setattr(_device, "create", create)
-    monkeypatch.setattr(_hidraw, "HidrawMirror", Mock())
-    monkeypatch.setattr(_hidraw, "has_hidraw", lambda _: True)
-    monkeypatch.setattr(_hidraw, "KernelLog", lambda *_: Mock(fd=os.open(os.devnull, os.O_RDONLY)))
+    monkeypatch.setattr(hidraw, "HidrawMirror", Mock())
+    monkeypatch.setattr(hidraw, "has_hidraw", lambda _: True)
+    monkeypatch.setattr(hidraw, "KernelLog", lambda *_: Mock(fd=os.open(os.devnull, os.O_RDONLY)))
     nodes = {
         address: SimpleNamespace(address=address, snapshot=PAD, input_node=None)
         for address in (ADDRESS, OTHER)
     }
     store = MagicMock(take=lambda _: None)
-    with closing(_hidraw.HidrawDevices("test", nodes, store, Mock(), Mock())) as made:
+    with closing(hidraw.HidrawDevices("test", nodes, store, Mock(), Mock())) as made:
         made._reset = Mock()
         yield made
 
@@ -213,12 +216,12 @@ def test_a_device_that_floods_the_log_is_removed_and_not_created_again(devices):
 @pytest.mark.parametrize(
     ("device", "lines", "expected"),
     [
-        ("ours", _kernellog.BURST, None),
-        ("ours", _kernellog.BURST + 1, "ours"),
+        ("ours", kernellog.BURST, None),
+        ("ours", kernellog.BURST + 1, "ours"),
         ("other", 500, None),
     ],
 )
 def test_only_too_many_lines_about_our_device_are_a_flood(monkeypatch, device, lines, expected):
     records = [f"4,1,1,-;too short\n DEVICE=+hid:{device}\n".encode()] * lines
-    monkeypatch.setattr(_kernellog, "os", Mock(read=Mock(side_effect=[*records, BlockingIOError])))
-    assert _kernellog.KernelLog(MagicMock(), lambda: 0.0).flooding({"ours"}) == expected
+    monkeypatch.setattr(kernellog, "os", Mock(read=Mock(side_effect=[*records, BlockingIOError])))
+    assert kernellog.KernelLog(MagicMock(), lambda: 0.0).flooding({"ours"}) == expected

@@ -6,10 +6,10 @@ from dataclasses import replace
 
 import pytest
 from uinputrelay import AbsInfo, Snapshot
-from uinputrelay.inputs import _snapshots
-from uinputrelay.inputs._discovery import InputNode
-from uinputrelay.inputs._snapshots import UDEV_TIMEOUT, InputSnapshots
-from uinputrelay.inputs._source import Identity
+from uinputrelay._inputs import snapshots
+from uinputrelay._inputs.discovery import InputNode
+from uinputrelay._inputs.snapshots import UDEV_TIMEOUT, InputSnapshots
+from uinputrelay._inputs.source import Identity
 
 NODE = InputNode("input1", "/dev/input/event1", 65, "Pad", "", "", 1, settled=True)
 UNSETTLED = replace(NODE, settled=False)
@@ -24,7 +24,7 @@ class Recorder:
         self.delays: list[float] = []
         self.paths: list[str] = []
         self.snapshots = InputSnapshots(self.delays.append, lambda: self.now)
-        monkeypatch.setattr(_snapshots, "snapshot_of", self.read)
+        monkeypatch.setattr(snapshots, "snapshot_of", self.read)
 
     def read(self, path: str, _: Identity) -> Snapshot:
         self.paths.append(path)
@@ -71,7 +71,7 @@ def test_a_known_node_that_udev_changes_is_reported_once(recorder, monkeypatch):
     recorder.snapshots.set_existing([UNSETTLED])
     recorder.snapshots.get(UNSETTLED, {PAD.fingerprint})
     remapped = replace(PAD, types={1: (30,)})
-    monkeypatch.setattr(_snapshots, "snapshot_of", lambda *_: remapped)
+    monkeypatch.setattr(snapshots, "snapshot_of", lambda *_: remapped)
     assert recorder.snapshots.get(NODE, {PAD.fingerprint}) == remapped
     assert [recorder.snapshots.take_changed() for _ in range(2)] == [{NODE.sysfs_path}, set()]
 
@@ -85,12 +85,12 @@ def test_a_node_is_read_again_when_udev_has_finished_with_it(
         replace(PAD, absinfo={0: AbsInfo(*axis)})
         for axis in ((128, 0, 255), (9, 0, maximum, 4), (128, 0, maximum))
     )
-    monkeypatch.setattr(_snapshots, "snapshot_of", lambda *_: later if recorder.now else first)
+    monkeypatch.setattr(snapshots, "snapshot_of", lambda *_: later if recorder.now else first)
     recorder.snapshots.set_existing([NODE])
     recorder.snapshots.get(NODE)
     recorder.snapshots.read_again([NODE.sysfs_path, "another"])
-    assert (recorder.snapshots.get(NODE), recorder.delays) == (first, [_snapshots.SETTLE])
-    recorder.now = _snapshots.SETTLE
+    assert (recorder.snapshots.get(NODE), recorder.delays) == (first, [snapshots.SETTLE])
+    recorder.now = snapshots.SETTLE
     assert (recorder.snapshots.get(NODE), recorder.snapshots.take_changed()) == (expected, changed)
 
 
@@ -113,6 +113,6 @@ def test_an_unknown_node_is_read_again_in_case_it_was_incomplete(
     recorder.snapshots.set_existing([NODE])
     assert recorder.snapshots.get(NODE, known) == PAD
     recorder.now = age
-    monkeypatch.setattr(_snapshots, "snapshot_of", lambda *_: later)
+    monkeypatch.setattr(snapshots, "snapshot_of", lambda *_: later)
     assert recorder.snapshots.get(NODE, known) == expected
     assert bool(recorder.snapshots.take_changed()) == (expected != PAD)

@@ -2,9 +2,9 @@
 
 import pytest
 from uinputrelay import DesiredPeripheral, DesiredState, InvalidValueError, Lights, Snapshot
-from uinputrelay.feedback._leds import PATIENCE, SETTLE, Leds
-from uinputrelay.handover._store import DescriptorStore
-from uinputrelay.lights import led_values, shown_by
+from uinputrelay._feedback.leds import PATIENCE, SETTLE, Leds
+from uinputrelay._handover.store import DescriptorStore
+from uinputrelay._lights import led_values, shown_by
 
 DUALSENSE, DUALSHOCK = (Snapshot("Pad", 5, 0x054C, product, 0) for product in (0x0CE6, 0x09CC))
 SWITCH, XBOX = Snapshot("Pad", 5, 0x057E, 0x2009, 0), Snapshot("Pad", 5, 0x045E, 0x0B13, 0)

@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 from uinputrelay import DesiredNode, DesiredPeripheral, Snapshot
-from uinputrelay.inputs._discovery import InputNode
-from uinputrelay.inputs._matching import as_listed_part, assign, mirror_ids, with_listed_name
-from uinputrelay.model import MirrorId
+from uinputrelay._inputs.discovery import InputNode
+from uinputrelay._inputs.matching import as_listed_part, assign, mirror_ids, with_listed_name
+from uinputrelay._model import MirrorId
 
 PAD = Snapshot("Pad", 5, 1, 2, 3, types={0: (), 1: (304,)})
 TOUCH = replace(PAD, name="Pad Touchpad")

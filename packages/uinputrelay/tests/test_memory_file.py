@@ -4,7 +4,7 @@ import errno
 import os
 
 import pytest
-from uinputrelay.handover._memory_file import memory_file
+from uinputrelay._handover.memory_file import memory_file
 
 
 @pytest.fixture(autouse=True, params=["this Python", "without memfd_create"])

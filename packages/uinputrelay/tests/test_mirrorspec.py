@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 from uinputrelay import AbsInfo, Snapshot
-from uinputrelay.mirrors._spec import mirror_spec
-from uinputrelay.mirrors._uinput import Mirror
+from uinputrelay._mirrors.spec import mirror_spec
+from uinputrelay._mirrors.uinput import Mirror
 
 PAD = Snapshot(
     "Pad", 5, 0x054C, 0x0CE6, 0x8100, props=(6,),

@@ -5,9 +5,9 @@ from math import inf
 from types import SimpleNamespace
 
 import pytest
-from uinputrelay.feedback._effects import OFF
-from uinputrelay.feedback._motors import PACE, REPEAT, RETRY, Motors
-from uinputrelay.inputs._discovery import InputNode
+from uinputrelay._feedback.effects import OFF
+from uinputrelay._feedback.motors import PACE, REPEAT, RETRY, Motors
+from uinputrelay._inputs.discovery import InputNode
 
 NODE = InputNode("input1", "/dev/input/event1", 65, "Pad", "", "", 1, settled=True)
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 from uinputrelay import DesiredPeripheral
-from uinputrelay.inputs._addresses import HidDevice
-from uinputrelay.inputs._discovery import InputNode
-from uinputrelay.inputs._ownership import select_by_address
+from uinputrelay._inputs.addresses import HidDevice
+from uinputrelay._inputs.discovery import InputNode
+from uinputrelay._inputs.ownership import select_by_address
 
 ADDRESS, ADAPTER = "A0:AB:51:33:B7:12", "04:4A:69:66:92:27"
 OTHER = "A0:AB:51:33:B7:13"

@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 from uinputrelay import Axis, DesiredNode, DesiredPeripheral, DesiredState, ReservedNumber, Snapshot
-from uinputrelay.engine._plan import Found, Node, NodeTarget, Plan, attached_inputs, plan
-from uinputrelay.inputs._discovery import InputNode
-from uinputrelay.model import MAX_NODES, MirrorId
+from uinputrelay._engine.plan import Found, Node, NodeTarget, Plan, attached_inputs, plan
+from uinputrelay._inputs.discovery import InputNode
+from uinputrelay._model import MAX_NODES, MirrorId
 
 OLD, NEW = (Snapshot("Pad", 5, 1, 2, version) for version in (0x8100, 0x8111))
 MOTION = Snapshot("Pad Motion Sensors", 5, 1, 2, 0x8100)

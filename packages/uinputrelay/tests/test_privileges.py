@@ -9,7 +9,7 @@ import sys
 PROGRAM = """
 import ctypes
 from pathlib import Path
-from uinputrelay.handover import _privileges
+from uinputrelay._handover import _privileges
 _privileges.raise_file_limit()
 status, limits = Path("/proc/self/status"), Path("/proc/self/limits")
 _privileges.drop()

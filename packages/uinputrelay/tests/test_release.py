@@ -2,7 +2,7 @@
 
 import pytest
 from uinputrelay import DesiredPeripheral, DesiredState
-from uinputrelay.inputs._release import disconnected
+from uinputrelay._inputs.release import disconnected
 
 
 def state(last, awake=None):

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from uinputrelay import ReservedNumber
-from uinputrelay.mirrors._numbers import (
+from uinputrelay._mirrors.numbers import (
     MINORS,
     CreateMirror,
     CreatePlaceholder,

@@ -7,8 +7,8 @@ from itertools import product
 
 import pytest
 from uinputrelay import AbsInfo, Snapshot
-from uinputrelay.kernel._restpositions import StillPeriods, rest_positions
-from uinputrelay.kernel._state import State
+from uinputrelay._kernel.restpositions import StillPeriods, rest_positions
+from uinputrelay._kernel.state import State
 
 from harness.tiers import first_is_quick
 

@@ -11,7 +11,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from inputid import codes
-from uinputrelay import AbsInfo, InvalidValueError, Snapshot, limits
+from uinputrelay import AbsInfo, InvalidValueError, Snapshot
+from uinputrelay import _limits as limits
 
 PAD = Snapshot(
     name="DualSense Wireless Controller",

@@ -16,11 +16,11 @@ from uinputrelay import (
     ReservedNumber,
     Snapshot,
 )
-from uinputrelay.engine._plan import Node
-from uinputrelay.forwarding._forwarder import only_keys
-from uinputrelay.mirrors._spec import mirror_spec
-from uinputrelay.mirrors._split import is_gamepad, keyboard_part
-from uinputrelay.model import MirrorId
+from uinputrelay._engine.plan import Node
+from uinputrelay._forwarding.forwarder import only_keys
+from uinputrelay._mirrors.spec import mirror_spec
+from uinputrelay._mirrors.split import is_gamepad, keyboard_part
+from uinputrelay._model import MirrorId
 
 from .pipes import raw
 from .test_plan import UNLISTED, planned

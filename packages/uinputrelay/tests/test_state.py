@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from inputid import codes
-from uinputrelay.kernel._state import Event, State, at_rest, difference, select_types
+from uinputrelay._kernel.state import Event, State, at_rest, difference, select_types
 
 SYN = (0, 0, 0)
 SLOT, X, ID = 0x2F, 0x35, 0x39

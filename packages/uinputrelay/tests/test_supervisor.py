@@ -22,9 +22,9 @@ import pytest
 RELAY = """
 import os, sys
 from pathlib import Path
-from uinputrelay.daemon import listen
-from uinputrelay.handover._store import HANDOFF, DescriptorStore
-from uinputrelay.handover._supervisor import Supervisor
+from uinputrelay._daemon import listen
+from uinputrelay._handover.store import HANDOFF, DescriptorStore
+from uinputrelay._handover.supervisor import Supervisor
 import socket
 
 def relay(store):

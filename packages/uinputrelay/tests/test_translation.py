@@ -5,10 +5,10 @@ from itertools import permutations
 
 import pytest
 from uinputrelay import AbsInfo, can_exchange, has_common_layout
-from uinputrelay.forwarding._translation import translation
-from uinputrelay.forwarding._use import touch_test
-from uinputrelay.kernel._ioctls import decode
-from uinputrelay.kernel._state import State
+from uinputrelay._forwarding.translation import translation
+from uinputrelay._forwarding.use import touch_test
+from uinputrelay._kernel.ioctls import decode
+from uinputrelay._kernel.state import State
 
 from . import gamepads
 from .gamepads import COMMON, DUALSENSE, DUALSHOCK, SWITCH, X_INPUT, XBOX, XBOX_ONE

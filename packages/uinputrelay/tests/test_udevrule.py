@@ -6,7 +6,7 @@ import logging
 from pathlib import Path
 
 import pytest
-from uinputrelay.mirrors._udevrule import UdevRule, digest, rule
+from uinputrelay._mirrors.udevrule import UdevRule, digest, rule
 
 ADDRESS = "A0:AB:51:33:B7:12"
 

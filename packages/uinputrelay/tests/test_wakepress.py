@@ -7,10 +7,10 @@ from dataclasses import replace
 import pytest
 from inputid import codes
 from uinputrelay import AbsInfo, DesiredNode, DesiredPeripheral, Snapshot
-from uinputrelay.engine._node import MirroredNode, NodeTarget
-from uinputrelay.engine._wakepress import WakePresses
-from uinputrelay.inputs._discovery import InputNode
-from uinputrelay.inputs._matching import nodes_by_id
+from uinputrelay._engine.node import MirroredNode, NodeTarget
+from uinputrelay._engine.wakepress import WakePresses
+from uinputrelay._inputs.discovery import InputNode
+from uinputrelay._inputs.matching import nodes_by_id
 
 ADDRESS = "A0:AB:51:33:B7:12"
 PAD = Snapshot("Pad", 5, 1, 2, 3, types={codes.EV_KEY: (codes.BTN_GAMEPAD,)})

@@ -27,12 +27,13 @@ from bluetooth_operator.plan.claims.relay_state import desired_state
 from bluetooth_operator.plan.controllers.descriptions import input_kind_of
 from draplugin import Prepared, cdi
 from draplugin.parameters import decode
-from uinputrelay import PeripheralState, protocol
-from uinputrelay.engine._kept import KeptMirrors
-from uinputrelay.feedback._effects import Effect, Effects
-from uinputrelay.feedback._rumble import Rumble
-from uinputrelay.handover._store import DescriptorStore
-from uinputrelay.model import MirrorId
+from uinputrelay import PeripheralState
+from uinputrelay import _protocol as protocol
+from uinputrelay._engine.kept import KeptMirrors
+from uinputrelay._feedback.effects import Effect, Effects
+from uinputrelay._feedback.rumble import Rumble
+from uinputrelay._handover.store import DescriptorStore
+from uinputrelay._model import MirrorId
 
 from ..values import CLAIM, NODE, OPTIONS, PAD, PARAMETERS
 from . import gamepad

@@ -31,11 +31,12 @@ from bluetooth_operator.plan.plan import plan
 from bluetooth_operator.world import Cluster, WindowState, World
 from draplugin import Prepared, PreparedClaim, cdi
 from draplugin.parameters import decode
-from uinputrelay import DesiredState, NodeState, Observed, PeripheralState, protocol
-from uinputrelay.engine import _kept as kept
-from uinputrelay.handover._store import DescriptorStore
-from uinputrelay.inputs._addresses import HidDevices
-from uinputrelay.model import MirrorId
+from uinputrelay import DesiredState, NodeState, Observed, PeripheralState
+from uinputrelay import _protocol as protocol
+from uinputrelay._engine import kept
+from uinputrelay._handover.store import DescriptorStore
+from uinputrelay._inputs.addresses import HidDevices
+from uinputrelay._model import MirrorId
 
 from .. import values
 from ..values import PAD, RADIO

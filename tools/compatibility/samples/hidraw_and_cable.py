@@ -25,11 +25,13 @@ from draplugin import Prepared, cdi
 from draplugin.parameters import decode
 from kubectl_bluetooth.cluster.stored_keys import Objects
 from kubectl_bluetooth.commands.keys import backup
-from uinputrelay import HidrawState, PeripheralState, protocol
-from uinputrelay._hidraw import _device, _filter, _requests
-from uinputrelay._hidraw._mirror import HidrawMirror
-from uinputrelay.engine import _hidraw
-from uinputrelay.handover._store import DescriptorStore
+from uinputrelay import HidrawState, PeripheralState
+from uinputrelay import _protocol as protocol
+from uinputrelay._engine import hidraw
+from uinputrelay._handover.store import DescriptorStore
+from uinputrelay._hidraw import device, filter
+from uinputrelay._hidraw import requests as _requests
+from uinputrelay._hidraw.mirror import HidrawMirror
 
 from ..values import CLAIM, NAMESPACE, NODE, PAD, api_objects
 from . import gamepad
@@ -83,10 +85,10 @@ def _prepared() -> Prepared:
     return Prepared(PAD.dashes, NODE, ("pad",), nodes, annotations=annotations)
 
 
-def hidraw_devices(store: DescriptorStore) -> _hidraw.HidrawDevices:
+def hidraw_devices(store: DescriptorStore) -> hidraw.HidrawDevices:
     """Return the hidraw devices of a relay that has no gamepad and reads no kernel log."""
-    with mock.patch.object(_hidraw, "KernelLog", return_value=SimpleNamespace(fd=None)):
-        return _hidraw.HidrawDevices("relay", {}, store, mock.Mock(), mock.Mock())
+    with mock.patch.object(hidraw, "KernelLog", return_value=SimpleNamespace(fd=None)):
+        return hidraw.HidrawDevices("relay", {}, store, mock.Mock(), mock.Mock())
 
 
 def _handover() -> Iterator[tuple[str, dict[str, str]]]:
@@ -99,14 +101,14 @@ def _handover() -> Iterator[tuple[str, dict[str, str]]]:
         devices._kernel_log.fd = os.open(os.devnull, os.O_RDONLY)
         created = os.eventfd(0), replace(HIDRAW, reserved=False)
         with (
-            mock.patch.object(_device, "create", return_value=created),
+            mock.patch.object(device, "create", return_value=created),
             mock.patch.object(HidrawMirror, "_run"),
             mock.patch.object(_requests.Requests, "_run"),
         ):
             error = devices._create(PAD.colons, node, set())
         assert not error
         requests = devices._served[PAD.colons].mirror._requests
-        report = _filter.output_report(_filter.DUALSENSE, EFFECTS, on_usb=False)
+        report = filter.output_report(filter.DUALSENSE, EFFECTS, on_usb=False)
         for kind in (_requests._OPEN, _requests._OUTPUT):
             # struct uhid_output_req of include/uapi/linux/uhid.h, after the type of the event.
             requests._handle(struct.pack("<I4096sH", kind, report, len(report)))

@@ -23,7 +23,7 @@ from dbus_fast.aio import MessageBus
 from draplugin.kube import LEASES, NODES, RESOURCESLICES, SECRETS, Api, NotFound, Object, Resource
 from draplugin.testing.kubelet import FakeKubelet
 from uinputrelay import AbsInfo, DesiredState, NodeState, Observed, PeripheralState, Snapshot
-from uinputrelay.daemon import Daemon
+from uinputrelay._daemon import Daemon
 
 from harness.cluster.kubectl import Kubectl
 from harness.scenario.system import NAMESPACE, install

@@ -7,7 +7,7 @@ import sys
 # Defined here to avoid importing `typing`, which costs memory (see handover._store.Kept).
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from .handover._store import DescriptorStore
+    from ._handover.store import DescriptorStore
 
 
 def main() -> int:
@@ -17,7 +17,7 @@ def main() -> int:
     sys.modules.update({"ssl": None, "_hashlib": None})  # type: ignore[dict-item]
     command = next((argument for argument in sys.argv[1:] if not argument.startswith("-")), "")
     if command == "serve":
-        from .handover._supervisor import Supervisor
+        from ._handover.supervisor import Supervisor
 
         return Supervisor(_run).run()
     return _run()
@@ -25,7 +25,7 @@ def main() -> int:
 
 def _run(store: DescriptorStore | None = None) -> int:
     # Imported here, because the parent process of the relay does not need it.
-    from .cli import main as run
+    from ._cli import main as run
 
     return run(store=store)
 

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 from uinputrelay import Snapshot
-from uinputrelay.mirrors._udevrule import UdevRule
+from uinputrelay._mirrors.udevrule import UdevRule
 
 from .devices import ADDRESS, PREFIX, Bench, Plug, Read, Reader, Source, select_by_phys
 from .relayprocess import Relay

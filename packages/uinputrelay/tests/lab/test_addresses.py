@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from uinputrelay import DesiredPeripheral
-from uinputrelay.inputs._ownership import select_by_address
+from uinputrelay._inputs.ownership import select_by_address
 
 from harness.waiting import wait_until
 

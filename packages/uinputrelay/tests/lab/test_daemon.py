@@ -18,7 +18,9 @@ from uinputrelay import (
     DesiredState,
     Observed,
     ReservedNumber,
-    protocol,
+)
+from uinputrelay import (
+    _protocol as protocol,
 )
 
 from .devices import (

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 import pytest
 from uinputrelay import DesiredPeripheral
-from uinputrelay.kernel import _ioctls
+from uinputrelay._kernel import ioctls
 
 from harness.waiting import wait_until
 
@@ -131,13 +131,13 @@ def test_the_grab_of_another_program_is_reported_and_retried(
 ) -> None:
     source = plug(gamepad())
     other = read(source.path)
-    _ioctls.set_grab(other.fd, True)
+    ioctls.set_grab(other.fd, True)
     bench.apply(ALONE)
     bench.until(lambda _: bench.nodes()[0].error != "", "the error")
     assert bench.nodes()[0].error == (
         f"{source.path}: [Errno 16] another process has grabbed it (EVIOCGRAB)"
     )
-    _ioctls.set_grab(other.fd, False)
+    ioctls.set_grab(other.fd, False)
     bench.until(lambda _: bench.nodes()[0].error == "", "the grab")
     source.frame(key(BTN_SOUTH, 1))
     assert other.events() == []
@@ -147,7 +147,7 @@ def _is_grabbed(path: str) -> bool:
     """Return whether a process has grabbed a node."""
     fd = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
     try:
-        _ioctls.set_grab(fd, True)
+        ioctls.set_grab(fd, True)
     except OSError:
         return True
     finally:

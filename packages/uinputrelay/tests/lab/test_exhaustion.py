@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 from uinputrelay import DesiredNode, DesiredPeripheral
-from uinputrelay.engine import _plan
-from uinputrelay.kernel import _ioctls
-from uinputrelay.model import MAX_NODES
+from uinputrelay._engine import plan
+from uinputrelay._kernel import ioctls
+from uinputrelay._model import MAX_NODES
 
 from harness.bluetooth import inputs
 from harness.waiting import wait_until
@@ -50,7 +50,7 @@ def _list_present_nodes(bench: Bench) -> None:
 def test_a_device_that_is_another_one_at_each_connection_has_one_mirror(
     bench: Bench, plug: Plug, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(_plan, "RECONNECT_TIMEOUT", 0.0)
+    monkeypatch.setattr(plan, "RECONNECT_TIMEOUT", 0.0)
     bench.apply(DesiredPeripheral(ADDRESS))
     for n in range(MAX_NODES + 8):
         source = plug(gamepad(f"Pad {n}"))
@@ -65,7 +65,7 @@ def test_a_device_that_is_another_one_at_each_connection_has_one_mirror(
 def test_a_client_that_never_lists_them_gets_a_limited_number_of_mirrors(
     bench: Bench, plug: Plug, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(_plan, "RECONNECT_TIMEOUT", 0.0)
+    monkeypatch.setattr(plan, "RECONNECT_TIMEOUT", 0.0)
     bench.apply(DesiredPeripheral(ADDRESS))
     for n in range(MAX_NODES + 2):
         source = plug(gamepad(f"Pad {n}"))
@@ -112,7 +112,7 @@ def test_a_program_that_writes_at_full_speed_does_not_wake_the_relay(
     n = 0
     while time.monotonic() < end:
         n += 1
-        os.write(writer, _ioctls.encode([axis(0, n % 256), key(BTN_SOUTH, n % 2), SYN]))
+        os.write(writer, ioctls.encode([axis(0, n % 256), key(BTN_SOUTH, n % 2), SYN]))
     os.close(writer)
     (mirrored,) = bench.engine._nodes.values()
     assert mirrored.source is not None

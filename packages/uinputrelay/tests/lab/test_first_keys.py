@@ -10,9 +10,9 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from uinputrelay.inputs import _snapshots
-from uinputrelay.inputs._discovery import Discovery
-from uinputrelay.kernel._ioctls import set_absinfo
+from uinputrelay._inputs import snapshots
+from uinputrelay._inputs.discovery import Discovery
+from uinputrelay._kernel.ioctls import set_absinfo
 
 from harness.waiting import wait_until
 
@@ -92,7 +92,7 @@ def test_udevs_entry_of_a_removed_node_does_not_count_for_the_next_with_its_numb
 def test_a_held_button_arrives_once_if_its_node_is_known_only_at_the_second_reading(
     bench, plug, read, monkeypatch
 ):
-    monkeypatch.setattr(_snapshots, "SETTLE", 0)
+    monkeypatch.setattr(snapshots, "SETTLE", 0)
     pad = gamepad()
     mirror = read(bench.apply(desired(pad)).peripherals[0].nodes[0].path)
     source = plug(replace(pad, absinfo={**pad.absinfo, 0: pad.absinfo[0]._replace(maximum=200)}))

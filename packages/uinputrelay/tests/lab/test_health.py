@@ -8,7 +8,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from uinputrelay.mirrors._uinput import uinput_problem
+from uinputrelay._mirrors.uinput import uinput_problem
 
 from harness.waiting import wait_until
 

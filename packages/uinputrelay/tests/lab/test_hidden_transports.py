@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 import pyudev
-from uinputrelay.mirrors._udevrule import PROPERTY
+from uinputrelay._mirrors.udevrule import PROPERTY
 
 from harness.bluetooth import inputs
 from harness.bluetooth.bluez import Bluetoothctl

@@ -12,11 +12,11 @@ from pathlib import Path
 import pytest
 from inputid import codes
 from uinputrelay import AbsInfo, Snapshot
-from uinputrelay.kernel import _ioctls
-from uinputrelay.mirrors import _keyboard
-from uinputrelay.mirrors._keyboard import HidMirror, continue_mirror, create_mirror
-from uinputrelay.mirrors._spec import mirror_spec
-from uinputrelay.mirrors._uinput import Mirror
+from uinputrelay._kernel import ioctls
+from uinputrelay._mirrors import keyboard
+from uinputrelay._mirrors.keyboard import HidMirror, continue_mirror, create_mirror
+from uinputrelay._mirrors.spec import mirror_spec
+from uinputrelay._mirrors.uinput import Mirror
 
 from .devices import (
     KEY_A,
@@ -104,7 +104,7 @@ def test_another_process_can_continue_with_the_mirror(earlier: Mirror, read: Rea
     reader = read(earlier.path)
     sysname = earlier.device.rpartition("/")[2]
     mirror = continue_mirror(mirror_spec(KEYBOARD), PHYS, os.dup(earlier.owner), sysname)
-    os.write(mirror.fd, _ioctls.encode([key(KEY_A, 1), SYN]))
+    os.write(mirror.fd, ioctls.encode([key(KEY_A, 1), SYN]))
     assert (mirror.device, mirror.path) == (earlier.device, earlier.path)
     assert reader.events() == [key(KEY_A, 1), SYN]
     assert mirror.state().keys == {KEY_A}
@@ -114,8 +114,8 @@ def test_another_process_can_continue_with_the_mirror(earlier: Mirror, read: Rea
 def test_a_grab_by_a_reader_does_not_stop_the_relay(read: Read) -> None:
     with closing(create_mirror(mirror_spec(KEYBOARD), PHYS)) as mirror:
         reader = read(mirror.path)
-        _ioctls.set_grab(reader.fd, True)
-        os.write(mirror.fd, _ioctls.encode([key(codes.KEY_ENTER, 1), SYN]))
+        ioctls.set_grab(reader.fd, True)
+        os.write(mirror.fd, ioctls.encode([key(codes.KEY_ENTER, 1), SYN]))
         assert reader.events() == [key(codes.KEY_ENTER, 1), SYN]
 
 
@@ -126,7 +126,7 @@ def test_a_mirror_and_its_replacement_are_not_confused(read: Read) -> None:
         assert old.device != new.device
         old.destroy()
         reader = read(new.path)
-        os.write(new.fd, _ioctls.encode([key(KEY_A, 1), SYN]))
+        os.write(new.fd, ioctls.encode([key(KEY_A, 1), SYN]))
         assert reader.events() == [key(KEY_A, 1), SYN]
         new.destroy()
 
@@ -134,7 +134,7 @@ def test_a_mirror_and_its_replacement_are_not_confused(read: Read) -> None:
 def test_each_mirror_of_a_device_has_its_address_as_uniq(read: Read) -> None:
     for index in range(2):
         with closing(create_mirror(mirror_spec(KEYBOARD), f"lab/{OTHER}/{index}")) as mirror:
-            assert _ioctls.uniq(read(mirror.path).fd) == OTHER.lower()
+            assert ioctls.uniq(read(mirror.path).fd) == OTHER.lower()
 
 
 @pytest.mark.parametrize("is_random", [True, False])
@@ -142,7 +142,7 @@ def test_a_mirror_with_the_random_uniq_of_0_2_0_is_outdated(is_random: bool) -> 
     spec, phys = mirror_spec(KEYBOARD), f"lab/{OTHER}/0"
     with pytest.MonkeyPatch.context() as patch:
         if is_random:
-            patch.setattr(_keyboard, "_uniq", lambda _: "b2030ec2853e6b4d")
+            patch.setattr(keyboard, "_uniq", lambda _: "b2030ec2853e6b4d")
         earlier = create_mirror(spec, phys)
     with closing(earlier):
         sysname = earlier.device.rpartition("/")[2]

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from uinputrelay import DesiredPeripheral
-from uinputrelay.inputs._ownership import select_by_address
+from uinputrelay._inputs.ownership import select_by_address
 
 from harness.bluetooth import inputs
 from harness.bluetooth.bluez import Bluetoothctl

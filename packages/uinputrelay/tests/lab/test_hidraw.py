@@ -16,8 +16,9 @@ from pathlib import Path
 import pytest
 from kubectl_bluetooth.commands.test.probe import is_measured
 from uinputrelay import Client, DesiredNode, DesiredPeripheral, DesiredState, ReservedNumber
-from uinputrelay._hidraw import _device, _kernellog, _mirror
-from uinputrelay.inputs._ownership import select_by_address
+from uinputrelay._hidraw import device as _device
+from uinputrelay._hidraw import kernellog, mirror
+from uinputrelay._inputs.ownership import select_by_address
 
 from harness.bluetooth.cable import RADIO, on_cable, on_radio
 from harness.bluetooth.controllers.models import MODELS
@@ -189,7 +190,7 @@ def test_a_program_that_opens_the_device_does_not_wait_for_the_next_repetition(
     model, pad, state, monkeypatch
 ):
     """SDL drops a gamepad whose first report takes longer than 16 ms."""
-    monkeypatch.setattr(_mirror, "REPEAT_INTERVAL", 3600.0)
+    monkeypatch.setattr(mirror, "REPEAT_INTERVAL", 3600.0)
     moving = turning_and_touched(model.reports[0])
     with closing(Program(state.path, model)) as first:
         pad.send(moving)
@@ -333,7 +334,7 @@ def test_a_program_that_floods_the_kernels_log_loses_its_device_and_harms_no_oth
     read_log = kernel_log()
     written = 0
     while not bench.engine.observe().peripherals[0].hidraw.error:
-        assert written < 10 * _kernellog.BURST
+        assert written < 10 * kernellog.BURST
         for _ in range(50):
             with pytest.raises(OSError, match="Invalid argument"):
                 os.write(program.fd, b"x")
@@ -342,7 +343,7 @@ def test_a_program_that_floods_the_kernels_log_loses_its_device_and_harms_no_oth
     assert "flooded" in bench.until(lambda _: True).peripherals[0].hidraw.error
     with pytest.raises(OSError, match="No such device"):
         os.write(program.fd, b"x")
-    assert len([line for line in read_log() if b"too short" in line]) == written > _kernellog.BURST
+    assert len([line for line in read_log() if b"too short" in line]) == written > kernellog.BURST
     bench.until(shows(pad, (0, 0), "#000080", 5), "the reset")
     program.close()
     bench.apply(peripheral, DesiredPeripheral(OTHER), reserved=reservation(state))

@@ -5,7 +5,7 @@ from contextlib import ExitStack
 
 import pytest
 from uinputrelay import DesiredState, ReservedNumber
-from uinputrelay.mirrors._numbers import used_minors
+from uinputrelay._mirrors.numbers import used_minors
 
 from .devices import ADDRESS, OTHER, Source, desired, gamepad
 

@@ -8,8 +8,8 @@ from ctypes import CDLL, CFUNCTYPE, Structure, byref, c_char_p, c_int, c_void_p
 
 import pytest
 from uinputrelay import DesiredPeripheral
-from uinputrelay.inputs._ownership import select_by_address
-from uinputrelay.mirrors._udevrule import UdevRule
+from uinputrelay._inputs.ownership import select_by_address
+from uinputrelay._mirrors.udevrule import UdevRule
 
 from .devices import ADDRESS, Bench, Plug, keyboard_and_mouse
 from .uhid import Emulate, keyboard

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 from uinputrelay import Client, DesiredPeripheral, DesiredState, Lights
-from uinputrelay.inputs._ownership import select_by_address
+from uinputrelay._inputs.ownership import select_by_address
 
 from harness.waiting import wait_until
 

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 import pytest
 from inputid import codes
 from uinputrelay import Snapshot
-from uinputrelay.mirrors._udevrule import UdevRule
+from uinputrelay._mirrors.udevrule import UdevRule
 
 from .devices import OTHER, SYN, Bench, Event, Plug, Read, desired, key
 

@@ -7,7 +7,7 @@ from itertools import cycle, groupby
 
 import pytest
 from inputid import codes
-from uinputrelay.kernel import _ioctls
+from uinputrelay._kernel import ioctls
 
 from .devices import (
     BTN_SOUTH,
@@ -64,7 +64,7 @@ def test_readers_never_see_a_part_of_a_frame(bench: Bench, plug: Plug, read: Rea
     # The reader does not read during a step, and its queue holds 127 events, as the relay's does.
     # One step can forward more: a full queue, and the beginning of a frame from the step before.
     # So each frame has a key event, which takes room in the relay's queue but not in the reader's.
-    _ioctls.set_mask(mirror.fd, frozenset({codes.EV_ABS}))
+    ioctls.set_mask(mirror.fd, frozenset({codes.EV_ABS}))
     presses = cycle((key(BTN_SOUTH, 1), key(BTN_SOUTH, 0)))
     position = {0: 128, 1: 128, 3: 128, 4: 128}
     value = 0
@@ -100,8 +100,8 @@ def test_contacts_are_synchronized_after_a_loss(bench: Bench, plug: Plug, read: 
     assert bench.nodes()[0].losses >= 1
     device = read(source.path)
     for code in (0x35, 0x36, 0x39):
-        assert _ioctls.slots(reader.fd, code, 5) == _ioctls.slots(device.fd, code, 5)
-    assert _ioctls.slots(reader.fd, 0x39, 5) == (-1, -1, 9, 1999, -1)
+        assert ioctls.slots(reader.fd, code, 5) == ioctls.slots(device.fd, code, 5)
+    assert ioctls.slots(reader.fd, 0x39, 5) == (-1, -1, 9, 1999, -1)
     reader.events()
     source.frame(axis(0x35, 56))
     bench.step_until_idle()

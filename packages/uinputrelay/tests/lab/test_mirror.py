@@ -17,10 +17,10 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from inputid import codes
 from uinputrelay import AbsInfo, DesiredNode, DesiredPeripheral, Snapshot
-from uinputrelay.kernel import _ioctls
-from uinputrelay.mirrors._keyboard import create_mirror
-from uinputrelay.mirrors._spec import mirror_spec
-from uinputrelay.mirrors._uinput import Mirror
+from uinputrelay._kernel import ioctls
+from uinputrelay._mirrors.keyboard import create_mirror
+from uinputrelay._mirrors.spec import mirror_spec
+from uinputrelay._mirrors.uinput import Mirror
 
 from harness.bluetooth.radio import VirtualRadios
 from harness.waiting import wait_until
@@ -86,7 +86,7 @@ def test_uploading_a_force_feedback_effect_fails_immediately(bench: Bench, read:
     path = bench.nodes()[0].path or ""
     fd = os.open(path, os.O_RDWR | os.O_NONBLOCK)
     with pytest.raises(OSError, match="EVIOCSFF") as failed:
-        _ioctls.ioctl(fd, EVIOCSFF, struct.pack("@Hhh", 80, -1, 0) + bytes(42), "EVIOCSFF")
+        ioctls.ioctl(fd, EVIOCSFF, struct.pack("@Hhh", 80, -1, 0) + bytes(42), "EVIOCSFF")
     os.close(fd)
     assert failed.value.errno in (errno.ENOSYS, errno.EINVAL)
 
@@ -101,7 +101,7 @@ def test_events_that_readers_write_are_discarded(bench: Bench, plug: Plug, read:
     device = read(source.path)
     reader = os.open(node.path or "", os.O_WRONLY | os.O_NONBLOCK)
     for n in range(200):
-        os.write(reader, _ioctls.encode([(codes.EV_LED, 1, n % 2), SYN]))
+        os.write(reader, ioctls.encode([(codes.EV_LED, 1, n % 2), SYN]))
         bench.engine.step(0)
     os.close(reader)
     bench.step_until_idle()
@@ -119,11 +119,11 @@ def test_the_echo_of_a_scan_code_does_not_wake_the_relay(bench: Bench) -> None:
     (node,) = bench.engine._nodes.values()
     assert node.mirror is not None
     scanned = (codes.EV_MSC, MSC_SCAN, 7)
-    os.write(node.mirror.fd, _ioctls.encode([scanned, SYN]))
+    os.write(node.mirror.fd, ioctls.encode([scanned, SYN]))
     # Messages of udev about the new mirror may be ready, too.
     ready = [fd for fd, _ in bench.engine._loop._epoll.poll(0)]
     assert node.mirror.fd not in ready
-    assert scanned in _ioctls.decode(os.read(node.mirror.fd, 64 * _ioctls.EVENT_SIZE))
+    assert scanned in ioctls.decode(os.read(node.mirror.fd, 64 * ioctls.EVENT_SIZE))
 
 
 def test_a_gamepad_that_declares_every_axis_is_mirrored_with_fewer_slots(bench: Bench) -> None:
@@ -200,7 +200,7 @@ def test_a_mirror_turns_no_radio_off_but_an_exact_copy_would(
         radio.wait_for(state)
     exact = Mirror(replace(mirror_spec(snapshot), types=types), "lab.test/exact")
     radio.wait_for("off")
-    os.write(exact.fd, _ioctls.encode([(codes.EV_SW, codes.SW_RFKILL_ALL, 1), SYN]))
+    os.write(exact.fd, ioctls.encode([(codes.EV_SW, codes.SW_RFKILL_ALL, 1), SYN]))
     radio.wait_for("on")
     exact.close()
 

@@ -18,8 +18,8 @@ import pytest
 from evdev import ff
 from inputid import codes
 from uinputrelay import Client, DesiredPeripheral, DesiredState, ReservedNumber
-from uinputrelay.feedback._motors import PACE
-from uinputrelay.inputs._ownership import select_by_address
+from uinputrelay._feedback.motors import PACE
+from uinputrelay._inputs.ownership import select_by_address
 
 from harness.waiting import wait_until
 

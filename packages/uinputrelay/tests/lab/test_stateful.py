@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
 from inputid import codes
 from uinputrelay import DesiredNode, DesiredPeripheral, ReservedNumber
-from uinputrelay.kernel import _ioctls
+from uinputrelay._kernel import ioctls
 
 from .devices import ADDRESS, BTN_EAST, BTN_SOUTH, OTHER, Bench, Reader, Source, gamepad, key
 
@@ -145,7 +145,7 @@ class Machine(RuleBasedStateMachine):
             has_keys = types is None or codes.EV_KEY in types
             expected = self.pressed.get(address, set()) if has_keys else set()
             reader = Reader(node.path or "")
-            assert _ioctls.keys(reader.fd) == expected
+            assert ioctls.keys(reader.fd) == expected
             reader.close()
 
     def _all_attached(self) -> bool:

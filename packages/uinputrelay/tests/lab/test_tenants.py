@@ -13,8 +13,8 @@ from pathlib import Path
 
 import pytest
 from uinputrelay import ReservedNumber, Snapshot
-from uinputrelay.kernel import _ioctls
-from uinputrelay.model import NodeState
+from uinputrelay._kernel import ioctls
+from uinputrelay._model import NodeState
 
 from .devices import (
     ADDRESS,
@@ -87,7 +87,7 @@ def test_after_the_last_claim_a_new_mirror_replaces_the_old_one(
     with _unprivileged():
         kept = read(path)
         useless = PAD.absinfo[0]._replace(fuzz=2**31 - 1, minimum=0, maximum=0)
-        _ioctls.set_absinfo(kept.fd, 0, useless)
+        ioctls.set_absinfo(kept.fd, 0, useless)
     bench.apply(desired(PAD, types=frozenset()))
     (new,) = bench.nodes()
     assert new.minor != used.minor
@@ -134,7 +134,7 @@ def test_a_container_cannot_type_on_the_virtual_terminal(
     with _unprivileged():
         other = read(path)
         fd = os.open(path, os.O_RDWR)
-        os.write(fd, _ioctls.encode(press))
+        os.write(fd, ioctls.encode(press))
         os.close(fd)
     assert other.events() == press
     wired = plug(keyboard, OTHER)

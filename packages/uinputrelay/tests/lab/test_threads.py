@@ -11,9 +11,9 @@ from dataclasses import replace
 import pytest
 from inputid import codes
 from uinputrelay import Axis, DesiredPeripheral, DesiredState
-from uinputrelay.inputs._discovery import InputNode
-from uinputrelay.inputs._ownership import Selection
-from uinputrelay.kernel import _ioctls
+from uinputrelay._inputs.discovery import InputNode
+from uinputrelay._inputs.ownership import Selection
+from uinputrelay._kernel import ioctls
 
 from harness.waiting import wait_until
 
@@ -123,7 +123,7 @@ def test_a_running_engine_follows_the_claim_and_restores_the_axes(
         source.frame(axis(0, 125))
         assert await_events(mirror, 2) == [axis(0, 128), SYN]
         of_the_host = os.open(source.path, os.O_RDONLY)
-        _ioctls.set_absinfo(of_the_host, 0, source.absinfo(0)._replace(fuzz=99))
+        ioctls.set_absinfo(of_the_host, 0, source.absinfo(0)._replace(fuzz=99))
         os.close(of_the_host)
         bench.engine.submit(claimed)
         wait_until(lambda: source.absinfo(0).fuzz == 2, "the fuzz of the claim")

@@ -8,8 +8,8 @@ from dataclasses import replace
 
 import pytest
 from uinputrelay import ReservedNumber
-from uinputrelay.mirrors._keyboard import HidMirror, continue_mirror
-from uinputrelay.mirrors._spec import mirror_spec
+from uinputrelay._mirrors.keyboard import HidMirror, continue_mirror
+from uinputrelay._mirrors.spec import mirror_spec
 
 from .devices import (
     ADDRESS,

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 from inputid import codes
 from uinputrelay import Snapshot
-from uinputrelay.mirrors._spec import mirror_spec
-from uinputrelay.mirrors._udevrule import PROPERTY, UdevRule
-from uinputrelay.mirrors._uinput import Mirror
+from uinputrelay._mirrors.spec import mirror_spec
+from uinputrelay._mirrors.udevrule import PROPERTY, UdevRule
+from uinputrelay._mirrors.uinput import Mirror
 
 from harness.waiting import wait_until
 

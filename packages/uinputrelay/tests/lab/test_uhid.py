@@ -11,7 +11,7 @@ from pathlib import Path
 import inputid
 import pytest
 from uinputrelay import DesiredPeripheral, Observed, Snapshot
-from uinputrelay.inputs._ownership import select_by_address
+from uinputrelay._inputs.ownership import select_by_address
 
 from .devices import ADDRESS, OTHER, SYN, Bench, Read, desired, key
 from .uhid import ADAPTER, Emulate, Hid, dualsense, keyboard

@@ -9,8 +9,8 @@ import pytest
 from bluezclient import Address, kernel_battery
 from inputid import codes
 from uinputrelay import DesiredNode, DesiredPeripheral, Engine, Lights
-from uinputrelay.inputs._ownership import select_by_address
-from uinputrelay.mirrors._udevrule import PROPERTY
+from uinputrelay._inputs.ownership import select_by_address
+from uinputrelay._mirrors.udevrule import PROPERTY
 
 from harness.bluetooth import inputs
 from harness.bluetooth.cable import RADIO, on_cable, on_radio

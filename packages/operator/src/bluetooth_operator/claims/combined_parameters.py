@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 
 from uinputrelay import Axis, Lights, ReservedNumber, largest
-from uinputrelay.model import MAX_RESERVED
+from uinputrelay._model import MAX_RESERVED
 
 from .parameters import AXES, RUMBLE, Parameters
 from .prepared import PreparedController

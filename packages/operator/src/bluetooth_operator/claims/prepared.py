@@ -22,7 +22,7 @@ from bluezclient import Address, AddressError
 from draplugin import ClaimRef, Prepared, PreparedClaim
 from draplugin.parameters import ParameterError, decode
 from uinputrelay import HidrawState, NodeState
-from uinputrelay.lights import PLAYERS
+from uinputrelay._lights import PLAYERS
 
 from .. import names
 from ..kinds.formats import FORMAT, format_problem

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 
 from bluezclient import Address
 from uinputrelay import NodeState, can_rumble
-from uinputrelay.lights import shown_by
+from uinputrelay._lights import shown_by
 
 from .delivery import joysticks
 from .hidraw import gets_hidraw

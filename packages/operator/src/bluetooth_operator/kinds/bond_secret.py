@@ -21,7 +21,7 @@ from typing import Any
 from bluezclient import Address
 from bluezclient.storage import Bond, reason_to_refuse
 from uinputrelay import InvalidValueError, Snapshot
-from uinputrelay.model import MAX_NODES
+from uinputrelay._model import MAX_NODES
 
 from .. import names
 from .formats import FORMAT, format_problem

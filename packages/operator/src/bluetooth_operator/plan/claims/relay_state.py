@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from uinputrelay import DesiredNode, DesiredPeripheral, DesiredState
-from uinputrelay.model import MAX_NODES, MAX_RESERVED
+from uinputrelay._model import MAX_NODES, MAX_RESERVED
 
 from ...claims import combined_parameters
 from ...claims.inputs_filter import event_types

@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Iterable
 
 from uinputrelay import Snapshot
-from uinputrelay.model import MAX_NODES
+from uinputrelay._model import MAX_NODES
 
 from ...world import World
 from .controller import Controller

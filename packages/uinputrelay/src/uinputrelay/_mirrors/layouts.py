@@ -1,0 +1,131 @@
+"""Know which control of a gamepad has which code, so that one model can feed another's mirror.
+
+A wrong button is worse than a wrong player number. So a layout counts only if the gamepad has known
+ids and exactly the expected buttons and axes. The same ids come with other codes under another
+driver, such as hid-generic or xpadneo. The Switch Pro is left out, since its triggers are buttons.
+
+The codes are those of drivers/hid/hid-playstation.c, and those that hid-input.c derives from the
+descriptors of Microsoft's gamepads. SDL's database of gamepads gives them the same meanings.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Mapping
+from dataclasses import dataclass, replace
+
+from inputid import codes
+
+from .._snapshot import Snapshot
+
+
+@dataclass(frozen=True)
+class Layout:
+    """The codes of a model's controls. Each layout lists its controls in the same order.
+
+    * ``buttons``: bottom, right, left, top; left and right shoulder; select, start, home; left and
+      right stick. A button can have several codes, of which the first is the usual one.
+    * ``axes``: x and y of the left stick, of the right stick and of the d-pad.
+    * ``triggers``: the axes of the left and the right trigger.
+    * ``trigger_buttons``: the buttons that the triggers press too, if there are any.
+    * ``unused``: codes that the model declares, and never sends.
+    """
+
+    buttons: tuple[tuple[int, ...], ...]
+    axes: tuple[int, ...]
+    triggers: tuple[int, ...]
+    trigger_buttons: tuple[int, ...] = ()
+    unused: tuple[int, ...] = ()
+
+
+def _each(*buttons: int) -> tuple[tuple[int, ...], ...]:
+    return tuple((code,) for code in buttons)
+
+
+_D_PAD = (codes.ABS_HAT0X, codes.ABS_HAT0Y)
+_SHOULDERS = _each(codes.BTN_TL, codes.BTN_TR)
+_MENU = _each(codes.BTN_SELECT, codes.BTN_START, codes.BTN_MODE)
+_STICKS = _each(codes.BTN_THUMBL, codes.BTN_THUMBR)
+_SONY = Layout(
+    buttons=(
+        *_each(codes.BTN_SOUTH, codes.BTN_EAST, codes.BTN_WEST, codes.BTN_NORTH),
+        *_SHOULDERS,
+        *_MENU,
+        *_STICKS,
+    ),
+    axes=(codes.ABS_X, codes.ABS_Y, codes.ABS_RX, codes.ABS_RY, *_D_PAD),
+    triggers=(codes.ABS_Z, codes.ABS_RZ),
+    trigger_buttons=(codes.BTN_TL2, codes.BTN_TR2),
+)
+# The left button is X, and the kernel's BTN_X is another name of BTN_NORTH.
+_XBOX_FACE = _each(codes.BTN_SOUTH, codes.BTN_EAST, codes.BTN_NORTH, codes.BTN_WEST)
+_XBOX = Layout(
+    buttons=(*_XBOX_FACE, *_SHOULDERS, *_MENU, *_STICKS),
+    axes=(codes.ABS_X, codes.ABS_Y, codes.ABS_Z, codes.ABS_RZ, *_D_PAD),
+    triggers=(codes.ABS_BRAKE, codes.ABS_GAS),
+    unused=(codes.BTN_C, codes.BTN_Z, codes.BTN_TL2, codes.BTN_TR2),
+)
+_XBOX_ONE_MENU = ((codes.KEY_BACK,), (codes.BTN_START,), (codes.KEY_HOMEPAGE, codes.BTN_MODE))
+_XBOX_ONE = replace(
+    _XBOX,
+    buttons=(*_XBOX_FACE, *_SHOULDERS, *_XBOX_ONE_MENU, *_STICKS),
+    unused=(*_XBOX.unused, codes.BTN_SELECT),
+)
+# These gamepads number their buttons without gaps, so the kernel's names do not describe them.
+_X_INPUT = Layout(
+    buttons=_each(
+        *range(codes.BTN_SOUTH, codes.BTN_TL2), codes.KEY_MENU, codes.BTN_TL2, codes.BTN_TR2
+    ),
+    axes=_SONY.axes,
+    triggers=_SONY.triggers,
+)
+_LAYOUTS: Mapping[tuple[int, int], Layout] = {
+    (0x054C, 0x05C4): _SONY,  # DualShock 4
+    (0x054C, 0x09CC): _SONY,  # DualShock 4, second version
+    (0x054C, 0x0CE6): _SONY,  # DualSense
+    (0x054C, 0x0DF2): _SONY,  # DualSense Edge
+    (0x045E, 0x0B13): _XBOX,  # Xbox Series X|S
+    (0x045E, 0x0B20): _XBOX,  # Xbox One S, firmware 5
+    (0x045E, 0x0B22): _XBOX,  # Xbox Elite Series 2, firmware 5
+    (0x045E, 0x02FD): _XBOX_ONE,  # Xbox One S, firmware 3 or 4
+    (0x045E, 0x02E0): _X_INPUT,  # the first Xbox One S, and 8BitDo in X-input mode
+}
+_GAMEPAD_BUTTONS = frozenset(range(codes.BTN_MISC, codes.BTN_DIGI))
+
+
+def layout_of(gamepad: Snapshot) -> Layout | None:
+    """Return the layout of a gamepad, or None unless its ids and its controls are known."""
+    layout = _LAYOUTS.get((gamepad.vendor, gamepad.product))
+    if layout is None:
+        return None
+    keys = set(gamepad.codes(codes.EV_KEY))
+    expected = {code for button in layout.buttons for code in button}
+    expected |= {*layout.trigger_buttons, *layout.unused}
+    axes = {
+        code
+        for code, axis in gamepad.absinfo.items()
+        if code < codes.ABS_MISC and axis.minimum < axis.maximum
+    }
+    has_buttons = expected <= keys and keys & _GAMEPAD_BUTTONS <= expected
+    return layout if has_buttons and axes == {*layout.axes, *layout.triggers} else None
+
+
+def has_common_layout(gamepad: Snapshot) -> bool:
+    """Return whether the relay can translate between this gamepad and other common models."""
+    return layout_of(gamepad) is not None
+
+
+def model_of(gamepad: Snapshot) -> Hashable:
+    """Return a value that is equal for gamepads with the same ids and the same controls."""
+    ids = (gamepad.bus, gamepad.vendor, gamepad.product, gamepad.version)
+    ranges = sorted((code, axis.minimum, axis.maximum) for code, axis in gamepad.absinfo.items())
+    return ids, frozenset(gamepad.codes(codes.EV_KEY)), tuple(ranges)
+
+
+def family_of(gamepad: Snapshot) -> Hashable:
+    """Return a value that is equal for all gamepads that can feed each other's mirrors."""
+    return "common" if has_common_layout(gamepad) else model_of(gamepad)
+
+
+def can_exchange(gamepad: Snapshot, other: Snapshot) -> bool:
+    """Return whether two gamepads can feed each other's mirrors."""
+    return family_of(gamepad) == family_of(other)

@@ -16,7 +16,7 @@ import pytest
 
 from harness import seeds
 
-_MODULES = ("draplugin.kube.reflector", "draplugin.driver.slices._cleanup")
+_MODULES = ("draplugin.kube._reflector", "draplugin.driver.slices._cleanup")
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

@@ -11,7 +11,7 @@ import pytest
 from bluetooth_operator.kinds.resources import ADAPTERS, PERIPHERALS
 from bluezclient import Address
 from draplugin.kube import NODES, PODS, Object
-from draplugin.kube.resources import uid_of
+from draplugin.kube._resources import uid_of
 
 from harness import waiting
 from harness.cluster.node.runner import Node

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import bluetooth_operator
-import draplugin.cli
+import draplugin._cli
 import pytest
 import uinputrelay
 from bluetooth_operator import names
@@ -163,7 +163,7 @@ def test_the_operator_accepts_the_parameters_of_all_samples() -> None:
 def test_lint_has_neither_errors_nor_warnings_for_the_manifests(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    status = draplugin.cli.main(["lint", "--strict", str(DEPLOY)])
+    status = draplugin._cli.main(["lint", "--strict", str(DEPLOY)])
     output = capsys.readouterr().out
     assert status == 0, output
     assert "DeviceClass gamepad: accepted" in output

@@ -4,7 +4,7 @@ import json
 import subprocess
 
 import pytest
-from draplugin.explain.lint import lint
+from draplugin.explain._lint import lint
 
 pytestmark = [pytest.mark.api, pytest.mark.timeout(300)]
 DRIVER = "bluetooth.liken.sh"

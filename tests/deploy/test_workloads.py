@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 import yaml
 from bluetooth_operator.claims.parameters import Parameters
-from draplugin.explain.lint import Context, lint
+from draplugin.explain._lint import Context, lint
 from draplugin.parameters import combine
 
 from harness.cluster import standin

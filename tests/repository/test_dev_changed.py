@@ -10,7 +10,7 @@ from tools.dev import changed, git, main, passes, plan, subjects
 from tools.dev.shards import groups, parts, shards
 
 OPERATOR = "packages/operator/src/bluetooth_operator"
-CEL = "packages/draplugin/src/draplugin/cel/parser.py"
+CEL = "packages/draplugin/src/draplugin/cel/_parser.py"
 CEL_SHARDS = ["draplugin-1.34", "draplugin-1.38", "oracles"]
 
 

@@ -6,7 +6,7 @@ import re
 
 import pytest
 from draplugin.cel import NEWEST, OLDEST, parse_version
-from draplugin.driver.wire import DRA_SERVICES
+from draplugin.driver._wire import DRA_SERVICES
 from draplugin.validation import SERVED
 
 from harness.cluster.binaries.follow import PINS, PYTHON_PINS, ROOT, moved, with_head

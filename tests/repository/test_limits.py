@@ -92,7 +92,7 @@ def test_lint_names_the_limit_that_a_file_exceeds(words, tmp_path):
 # Runs the command `draplugin`, and prints the steps of each evaluation of a selector.
 COUNT_STEPS = """
 import sys
-from draplugin.cli import main
+from draplugin._cli import main
 from draplugin.explain import matching
 
 meters = []

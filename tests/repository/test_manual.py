@@ -14,14 +14,14 @@ from typing import Any
 import bluetooth_operator.__main__
 import bluetooth_web.__main__
 import bluezclient._cli
-import draplugin.cli
+import draplugin._cli
 import inputid._cli
 import kubectl_bluetooth.__main__
 import nox.registry
 import pytest
 import uinputrelay._cli
 import yaml
-from draplugin.explain.lint import Context, is_checked, lint
+from draplugin.explain._lint import Context, is_checked, lint
 
 import noxfile  # noqa: F401 - it registers its sessions
 from tools import manual
@@ -37,7 +37,7 @@ PROGRAMS: dict[str, Callable[[list[str]], int]] = {
     "bluetooth-operator": bluetooth_operator.__main__.main,
     "bluetooth-web": bluetooth_web.__main__.main,
     "bluezclient": bluezclient._cli.main,
-    "draplugin": draplugin.cli.main,
+    "draplugin": draplugin._cli.main,
     "inputid": inputid._cli.main,
     "uinputrelay": uinputrelay._cli.main,
 }

@@ -3,7 +3,7 @@
 import itertools
 
 import pytest
-from draplugin.explain.matching import evaluate
+from draplugin.explain._matching import evaluate
 from kubectl_bluetooth.model.selectors import may_match
 
 OURS = 'device.attributes["bluetooth.liken.sh"]'

@@ -22,7 +22,7 @@ _SUFFIX = r"(?:-\w+\.\d+)?"
 _PARTS = (rf"(k8s\.io/[\w-]+) v0\.[\d.]+{_SUFFIX}(?m:$)", r"\1 v0.{minor}.{patch}")
 #: Each file that names the release, the pattern of the name, and its replacement.
 PINS: tuple[tuple[str, str, str], ...] = (
-    ("packages/draplugin/src/draplugin/cel/environment.py", r"_LAST_KNOWN: Version = \(1, \d+\)",
+    ("packages/draplugin/src/draplugin/cel/_environment.py", r"_LAST_KNOWN: Version = \(1, \d+\)",
      "_LAST_KNOWN: Version = (1, {minor})"),
     (_CONTROL_PLANE, rf"(k8s\.io/kubernetes) v1\.[\d.]+{_SUFFIX}", r"\1 v{release}"),
     (_CONTROL_PLANE, *_PARTS),

@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 from draplugin import Api, ClaimRef, Plugin, cdi
-from draplugin.driver import claimservice
-from draplugin.driver.claimservice import ClaimService
-from draplugin.driver.wire import PrepareResult
+from draplugin.driver import _claimservice as claimservice
+from draplugin.driver._claimservice import ClaimService
+from draplugin.driver._wire import PrepareResult
 from draplugin.testing import FakeKubelet
 
 from .builders import DRIVER

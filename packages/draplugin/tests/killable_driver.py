@@ -18,8 +18,8 @@ from pathlib import Path
 from typing import Any
 
 from draplugin import Api, Claim, ClaimRef, NodeEnvironment, Plugin, Prepared, UndoLog, cdi
-from draplugin.driver.claimservice import ClaimService
-from draplugin.kube.transport import Transport
+from draplugin.driver._claimservice import ClaimService
+from draplugin.kube._transport import Transport
 
 from .scripted import NoCredentials
 

@@ -14,7 +14,7 @@ from typing import Any
 
 from aiohttp import web
 from draplugin.kube import Api
-from draplugin.kube.transport import Endpoint, Transport
+from draplugin.kube._transport import Endpoint, Transport
 
 Reply = Callable[[web.Request], Awaitable[web.StreamResponse]]
 DRA = "/apis/resource.k8s.io/v1"

@@ -5,7 +5,7 @@ import contextlib
 import copy
 
 from draplugin.kube import RESOURCESLICES
-from draplugin.kube.errors import AlreadyExists, Conflict, NotFound
+from draplugin.kube._errors import AlreadyExists, Conflict, NotFound
 
 LATENCY = 0.01
 

@@ -28,7 +28,7 @@ from draplugin.kube import (
     key_of,
     reference,
 )
-from draplugin.kube.transport import _encode
+from draplugin.kube._transport import _encode
 
 from .builders import claim_object, ref
 from .scripted import ScriptedServer, drop_connection, json_reply, status, stream

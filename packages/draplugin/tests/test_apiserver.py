@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from draplugin.testing.apiserver import ApiServerNotFound, LocalApiServer, find_assets
+from draplugin.testing._apiserver import ApiServerNotFound, LocalApiServer, find_assets
 
 pytest_plugins = ["pytester"]
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 import pytest
-from draplugin.driver.claimqueue import ClaimQueue, ShuttingDown
+from draplugin.driver._claimqueue import ClaimQueue, ShuttingDown
 
 pytestmark = pytest.mark.looptime
 

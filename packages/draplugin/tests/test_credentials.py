@@ -16,7 +16,8 @@ import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
-from draplugin.kube import NODES, Api, NotConfigured, Unauthorized, Unavailable, serviceaccount
+from draplugin.kube import NODES, Api, NotConfigured, Unauthorized, Unavailable
+from draplugin.kube import _serviceaccount as serviceaccount
 
 from .scripted import ScriptedServer, json_reply, status
 
@@ -322,7 +323,7 @@ async def test_without_the_package_kubernetes_a_kubeconfig_is_read(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     """The images of this repository do not contain it."""
-    monkeypatch.delitem(sys.modules, "draplugin.kube.kubeconfig", raising=False)
+    monkeypatch.delitem(sys.modules, "draplugin.kube._kubeconfig", raising=False)
     monkeypatch.setitem(sys.modules, "kubernetes.aio.client.configuration", None)
     (tmp_path / "kubeconfig").write_text(
         "current-context: c\ncontexts: [{name: c, context: {cluster: k, namespace: play}}]\n"

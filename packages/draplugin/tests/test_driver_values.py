@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from draplugin import Capacity, Device, DeviceNode, Mount, Prepared, SlicePublisher, cdi
 from draplugin.api import slice as typed
-from draplugin.driver.slices.validate import sanitize
+from draplugin.driver.slices._validate import sanitize
 from draplugin.parameters import ParameterError, decode
 
 from .builders import DRIVER, ref

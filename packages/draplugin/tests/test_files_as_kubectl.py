@@ -5,7 +5,7 @@ import json
 import subprocess
 
 import pytest
-from draplugin.api import files
+from draplugin.api import _files as files
 from hypothesis import given
 from hypothesis import strategies as st
 

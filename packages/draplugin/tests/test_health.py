@@ -7,8 +7,8 @@ from collections.abc import AsyncIterator, Sequence
 
 import pytest
 from draplugin import DeviceHealth, cdi
-from draplugin.driver.health import HealthFeed
-from draplugin.driver.wire import SocketServer
+from draplugin.driver._health import HealthFeed
+from draplugin.driver._wire import SocketServer
 from draplugin.testing import FakeKubelet
 
 from harness.waiting import until

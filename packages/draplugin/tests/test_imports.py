@@ -14,8 +14,8 @@ LIGHT_IMPORTS = {
     "draplugin": ("aiohttp", "grpc", "kubernetes", "yaml"),
     "draplugin.kube": ("grpc", "kubernetes", "yaml"),
     "draplugin.api": ("aiohttp", "grpc", "kubernetes"),
-    "draplugin.driver.plugin": ("kubernetes", "yaml", "draplugin.cel"),
-    "draplugin.cli": ("aiohttp", "asyncio", "grpc", "kubernetes", "draplugin.driver"),
+    "draplugin.driver._plugin": ("kubernetes", "yaml", "draplugin.cel"),
+    "draplugin._cli": ("aiohttp", "asyncio", "grpc", "kubernetes", "draplugin.driver"),
 }
 
 
@@ -37,7 +37,7 @@ def test_lint_and_cel_need_no_optional_package(tmp_path: Path) -> None:
         import sys
         for name in ("re2", "prometheus_client", "cryptography", "pytest"):
             sys.modules[name] = None
-        from draplugin.cli import main
+        from draplugin._cli import main
         sys.exit(main(["lint", sys.argv[1]]) or main(["cel", "-e", "true"]))
     """
     subprocess.run([sys.executable, "-c", code, str(manifest)], check=True)

@@ -7,8 +7,10 @@ import time
 from types import SimpleNamespace
 
 import pytest
-from draplugin.kube import NODES, Api, ApiError, NotConfigured, kubeconfig, serviceaccount
-from draplugin.kube.kubeconfig import Kubeconfig
+from draplugin.kube import NODES, Api, ApiError, NotConfigured
+from draplugin.kube import _kubeconfig as kubeconfig
+from draplugin.kube import _serviceaccount as serviceaccount
+from draplugin.kube._kubeconfig import Kubeconfig
 
 from .scripted import ScriptedServer, json_reply
 from .test_credentials import FOUND, NODE, Authority, server_context

@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 from draplugin import ClaimRef, DeviceHealth
-from draplugin.driver.wire import (
+from draplugin.driver._wire import (
     DRA_SERVICES,
     PreparedDevice,
     PrepareResult,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 from draplugin import Allocation, Claim, Prepared, PreparedClaim, Refused
-from draplugin.driver.overlap import refuse_overlap
+from draplugin.driver._overlap import refuse_overlap
 
 from .builders import DRIVER, NODE, ref
 

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 from draplugin import Device, Taint
-from draplugin.driver.slices.plan import (
+from draplugin.driver.slices._plan import (
     Plan,
     Pool,
     devices_of,

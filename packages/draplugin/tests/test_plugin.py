@@ -216,7 +216,7 @@ async def test_a_missing_kubelet_directory_is_a_state_and_not_the_end(
     server: ScriptedServer,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr("draplugin.driver.plugin.RETRY_INTERVAL", 0.01)
+    monkeypatch.setattr("draplugin.driver._plugin.RETRY_INTERVAL", 0.01)
     kubelet = FakeKubelet(kubelet_root)
     await asyncio.to_thread(kubelet.registry_dir.rmdir)
     async with make(driver, store, server.api(), kubelet) as plugin:

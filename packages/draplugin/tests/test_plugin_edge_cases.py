@@ -15,14 +15,14 @@ from unittest import mock
 
 import pytest
 from draplugin import ClaimRef, Device, Plugin, Prepared, Taint, Toleration, cdi
-from draplugin.driver import claimservice
-from draplugin.driver.environment import KUBELET_ROOT
-from draplugin.driver.orphans import OrphanCollector
+from draplugin.driver import _claimservice as claimservice
+from draplugin.driver._environment import KUBELET_ROOT
+from draplugin.driver._orphans import OrphanCollector
+from draplugin.driver._sockets import MAX_PATH_BYTES, socket_paths
 from draplugin.driver.slices import sanitize
-from draplugin.driver.sockets import MAX_PATH_BYTES, socket_paths
 from draplugin.parameters import ParameterError, decode
 from draplugin.testing import FakeKubelet, PrepareFailed, UnprepareFailed
-from draplugin.testing.pluginclient import PluginClient
+from draplugin.testing._pluginclient import PluginClient
 
 from harness.waiting import until
 

@@ -10,8 +10,8 @@ from typing import Any
 import grpc
 import grpc.aio
 import pytest
-from draplugin.driver.wire import HEALTH_SERVICES
-from draplugin.testing.pluginclient import PluginClient
+from draplugin.driver._wire import HEALTH_SERVICES
+from draplugin.testing._pluginclient import PluginClient
 
 CALL_ERROR = grpc.aio.AioRpcError(
     grpc.StatusCode.UNAVAILABLE, grpc.aio.Metadata(), grpc.aio.Metadata()

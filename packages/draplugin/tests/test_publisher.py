@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 from aiohttp import web
 from draplugin import Device, SlicePublisher
-from draplugin.driver.slices.plan import split
+from draplugin.driver.slices._plan import split
 from draplugin.kube import Backoff
 
 from harness.waiting import until
@@ -124,7 +124,7 @@ async def test_an_internal_error_is_logged_and_retried(
             raise faults.pop()
         return original(*arguments)
 
-    monkeypatch.setattr("draplugin.driver.slices.publisher.split", faulty)
+    monkeypatch.setattr("draplugin.driver.slices._publisher.split", faulty)
     async with slices.publisher() as publisher, asyncio.timeout(45):
         publication = await publisher.publish([Device("a")])
     assert (publication.complete, publication.problem) == (True, "")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 from draplugin import Device, Taint
-from draplugin.driver.slices.rejections import Rejections
+from draplugin.driver.slices._rejections import Rejections
 from draplugin.kube import Invalid
 
 TAINTS = tuple(Taint(f"t{n}", "NoSchedule") for n in range(6))

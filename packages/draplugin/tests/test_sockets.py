@@ -9,8 +9,8 @@ import uuid
 from pathlib import Path
 
 import pytest
-from draplugin.driver.environment import KUBELET_ROOT
-from draplugin.driver.sockets import (
+from draplugin.driver._environment import KUBELET_ROOT
+from draplugin.driver._sockets import (
     MAX_PATH_BYTES,
     SocketPaths,
     SocketPathTooLong,
@@ -21,7 +21,7 @@ from draplugin.driver.sockets import (
     remove_stale_sockets,
     socket_paths,
 )
-from draplugin.driver.wire import SocketServer
+from draplugin.driver._wire import SocketServer
 from hypothesis import given
 from hypothesis import strategies as st
 

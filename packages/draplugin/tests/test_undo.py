@@ -9,7 +9,8 @@ from contextlib import asynccontextmanager
 
 import pytest
 from draplugin import Allocation, Claim, NodeEnvironment, Prepared, Refused, UndoLog
-from draplugin.driver import claims, orphans
+from draplugin.driver import _orphans as orphans
+from draplugin.driver import claims
 from draplugin.testing import PrepareFailed, UnprepareFailed
 
 from harness.waiting import until

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from draplugin.api.versions import from_v1, newest, to_v1
+from draplugin.api._versions import from_v1, newest, to_v1
 
 FLAT = {"name": "a", "attributes": {"x": {"int": 1}}, "capacity": {"memory": {"value": "1Gi"}}}
 REQUESTS = [

@@ -10,7 +10,8 @@ from bluetooth_operator.claims.players import parameters_of
 from bluetooth_operator.claims.prepared import prepared_controllers
 from bluetooth_operator.plan.claims.relay_state import desired_state
 from draplugin import Allocation, ClaimRef, PreparedClaim, Refused
-from draplugin.api import ResourceClaim, codec
+from draplugin.api import ResourceClaim
+from draplugin.api import _codec as codec
 from draplugin.driver.cdi import Store
 from uinputrelay import AbsInfo, ReservedNumber, Snapshot
 from uinputrelay._mirrors.split import keyboard_part

@@ -11,7 +11,8 @@ from bluetooth_operator.plan.claims.resource_slice import devices as published
 from bluetooth_operator.plan.controllers import descriptions
 from bluezclient import Address
 from draplugin import Allocation, Claim, ClaimRef, OpaqueConfig, PreparedClaim
-from draplugin.api import ResourceClaim, codec
+from draplugin.api import ResourceClaim
+from draplugin.api import _codec as codec
 from uinputrelay import Observed, PeripheralState
 
 from .conftest import mirror

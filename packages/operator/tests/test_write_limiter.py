@@ -11,7 +11,7 @@ from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.plan.actions import Delete, IfAbandoned, MarkClaim, SetPowered
 from bluezclient import Address
 from draplugin.kube import LEASES, Api, Conflict, Unavailable
-from draplugin.kube.transport import Endpoint, Transport
+from draplugin.kube._transport import Endpoint, Transport
 
 from .wiring import action_handler
 

@@ -9,7 +9,7 @@ from unittest import mock
 
 from draplugin import Allocation, Claim, Hook, NetDevice, NodeEnvironment, Prepared, UndoLog, cdi
 from draplugin.driver.slices import _ownership
-from draplugin.driver.slices.plan import Pool, slice_object
+from draplugin.driver.slices._plan import Pool, slice_object
 
 _DRIVER = "lamps.example.com"
 

@@ -18,11 +18,10 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from . import kube, parameters
     from .driver import cdi
-    from .driver._undo import UndoLog
-    from .driver.environment import NodeEnvironment, wait_for_termination
-    from .driver.health import HealthHandler
-    from .driver.metrics import PrometheusRecorder, Recorder
-    from .driver.model import (
+    from .driver._environment import NodeEnvironment, wait_for_termination
+    from .driver._health import HealthHandler
+    from .driver._metrics import PrometheusRecorder, Recorder
+    from .driver._model import (
         Allocation,
         AttributeValue,
         Capacity,
@@ -43,7 +42,9 @@ if TYPE_CHECKING:
         Taint,
         Toleration,
     )
-    from .driver.plugin import Plugin, Registration
+    from .driver._plugin import Plugin, Registration
+    from .driver._undo import UndoLog
+    from .driver._wire import DeviceHealth
     from .driver.slices import (
         DevicePool,
         Omission,
@@ -52,7 +53,6 @@ if TYPE_CHECKING:
         SlicePublisher,
         cut_string,
     )
-    from .driver.wire import DeviceHealth
     from .kube import Api, Reflector
     from .parameters import parameters_for
 else:

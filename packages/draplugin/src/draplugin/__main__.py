@@ -2,6 +2,6 @@
 
 import sys
 
-from draplugin.cli import main
+from draplugin._cli import main
 
 sys.exit(main())

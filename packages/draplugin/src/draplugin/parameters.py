@@ -13,9 +13,9 @@ import re
 from collections.abc import Iterable
 from typing import Any, TypeVar
 
-from draplugin.api import codec
+from draplugin.api import _codec as codec
 
-from .driver.model import Allocation, Claim, OpaqueConfig, Refused
+from .driver._model import Allocation, Claim, OpaqueConfig, Refused
 
 __all__ = ["ParameterError", "combine", "configs_for", "decode", "parameters_for"]
 

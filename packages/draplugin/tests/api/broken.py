@@ -27,10 +27,14 @@ from draplugin import (
     SlicePublisher,
     cdi,
 )
-from draplugin.driver import claims, claimservice, overlap, plugin, wire
-from draplugin.driver.claimservice import ClaimService
-from draplugin.driver.model import PreparedClaim
-from draplugin.driver.slices.plan import Plan
+from draplugin.driver import _claimservice as claimservice
+from draplugin.driver import _overlap as overlap
+from draplugin.driver import _plugin as plugin
+from draplugin.driver import _wire as wire
+from draplugin.driver import claims
+from draplugin.driver._claimservice import ClaimService
+from draplugin.driver._model import PreparedClaim
+from draplugin.driver.slices._plan import Plan
 from draplugin.kube import RESOURCECLAIMS, NotFound
 
 DRIVER = "fortune.example.com"

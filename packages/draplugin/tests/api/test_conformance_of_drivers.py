@@ -15,7 +15,7 @@ from draplugin.conformance import test_conformance as suite
 from draplugin.conformance._hardware import test_hardware as hardware_rules
 from draplugin.conformance.harness import Harness, start_harness
 from draplugin.kube import RESOURCECLAIMS
-from draplugin.testing.apiserver import LocalApiServer
+from draplugin.testing._apiserver import LocalApiServer
 
 from harness.cluster.binaries import build
 

@@ -6,8 +6,8 @@ import pytest
 from draplugin import Api, SlicePublisher
 from draplugin.api import read, to_model
 from draplugin.driver.claims import from_object
-from draplugin.explain.cluster import read_cluster
-from draplugin.explain.lint import lint
+from draplugin.explain._cluster import read_cluster
+from draplugin.explain._lint import lint
 from draplugin.kube import (
     DEVICECLASSES,
     NODES,

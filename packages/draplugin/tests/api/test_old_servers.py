@@ -13,7 +13,7 @@ from draplugin import ClaimRef, Device, SlicePublisher, Taint
 from draplugin.conformance.harness import eventually
 from draplugin.driver.claims import from_object
 from draplugin.kube import DEVICECLASSES, NODES, RESOURCECLAIMS, RESOURCESLICES, Api, Reflector
-from draplugin.testing.apiserver import LocalApiServer
+from draplugin.testing._apiserver import LocalApiServer
 
 if TYPE_CHECKING:
     from harness.cluster.controlplane import ControlPlane

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 import pytest
 from draplugin import Api, Capacity, Device, SlicePublisher
-from draplugin.cli import main
+from draplugin._cli import main
 from draplugin.kube import DEVICECLASSES, NODES, PODS, RESOURCECLAIMS
 
 from harness.cluster import controlplane

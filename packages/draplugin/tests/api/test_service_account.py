@@ -10,7 +10,8 @@ from urllib.parse import urlsplit
 
 import pytest
 from draplugin.conformance.harness import eventually
-from draplugin.kube import Api, Resource, Unauthorized, serviceaccount
+from draplugin.kube import Api, Resource, Unauthorized
+from draplugin.kube import _serviceaccount as serviceaccount
 
 if TYPE_CHECKING:
     from harness.cluster.kubectl import Kubectl

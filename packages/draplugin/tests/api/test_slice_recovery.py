@@ -7,9 +7,9 @@ from functools import partial
 
 import pytest
 from draplugin import Allocation, Claim, Device, Prepared, SlicePublisher
-from draplugin.driver.status import StatusWriter
+from draplugin.driver._status import StatusWriter
 from draplugin.kube import NODES, RESOURCECLAIMS, RESOURCESLICES, Api
-from draplugin.kube.resources import uid_of
+from draplugin.kube._resources import uid_of
 
 from harness import waiting
 

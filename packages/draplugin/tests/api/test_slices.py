@@ -191,7 +191,7 @@ async def test_a_rejected_attribute_affects_only_its_device(
     client: Api, driver: str, node: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # The check is disabled, to simulate a rule of a newer server that the checks do not know.
-    monkeypatch.setattr("draplugin.driver.slices.validate.attribute_problem", lambda value: "")
+    monkeypatch.setattr("draplugin.driver.slices._validate.attribute_problem", lambda value: "")
     devices = [Device("good", {"x": "y"}), Device("bad", {"x": "y", "long": "z" * 65})]
     async with SlicePublisher(client, driver, node) as publisher, asyncio.timeout(45):
         publication = await publisher.publish(devices)

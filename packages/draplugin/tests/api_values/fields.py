@@ -4,7 +4,7 @@ import dataclasses
 import typing
 from collections.abc import Mapping
 
-from draplugin.api.codec import RawJson, fields_of
+from draplugin.api._codec import RawJson, fields_of
 
 # The steps of a path into a list and into a map.
 ITEM = 0

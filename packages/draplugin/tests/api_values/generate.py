@@ -12,7 +12,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from draplugin.api.versions import from_v1
+from draplugin.api._versions import from_v1
 
 Object = dict[str, Any]
 EXPRESSIONS = (

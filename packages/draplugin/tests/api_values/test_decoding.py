@@ -2,7 +2,7 @@
 
 import pytest
 from draplugin.api import read, write
-from draplugin.explain.lint import Context, lint
+from draplugin.explain._lint import Context, lint
 from draplugin.validation import validate
 
 from .fields import ITEM, KEY, QUANTITIES, TIMES, nested, with_field

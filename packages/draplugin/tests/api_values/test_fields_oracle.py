@@ -9,10 +9,10 @@ import os
 import random
 
 import pytest
-from draplugin.api.reading import KINDS
+from draplugin.api._reading import KINDS
 from draplugin.cel import NEWEST
-from draplugin.explain.lint import Context, lint
-from draplugin.explain.workloads import POD_SPECS
+from draplugin.explain._lint import Context, lint
+from draplugin.explain._workloads import POD_SPECS
 from draplugin.validation import validate
 from draplugin.validation._workloads import value_errors
 

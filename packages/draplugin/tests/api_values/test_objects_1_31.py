@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 from draplugin.api import read, write
-from draplugin.api.files import read_documents
+from draplugin.api._files import read_documents
 
 from . import generate
 from .generate import Case

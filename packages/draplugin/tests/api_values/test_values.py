@@ -14,9 +14,9 @@ from draplugin.api import (
     read,
     write,
 )
-from draplugin.api.codec import RawJson
-from draplugin.api.deviceclass import CELDeviceSelector, DeviceSelector
-from draplugin.api.files import read_documents
+from draplugin.api._codec import RawJson
+from draplugin.api._deviceclass import CELDeviceSelector, DeviceSelector
+from draplugin.api._files import read_documents
 from draplugin.api.nodes import NodeSelectorRequirement, NodeSelectorTerm
 from draplugin.validation import validate
 

@@ -1,6 +1,6 @@
 """Whatever a user writes, a selector gives a result or one of its three errors."""
 
-from draplugin.explain.matching import evaluate
+from draplugin.explain._matching import evaluate
 from draplugin.explain.spelling import Known, correct_selector
 from hypothesis import given
 from hypothesis import strategies as st

@@ -2,8 +2,8 @@
 
 import pytest
 from draplugin.cel import compile_stored
-from draplugin.cel.ast import children
-from draplugin.explain.lint import lint
+from draplugin.cel._ast import children
+from draplugin.explain._lint import lint
 
 from .chains import CHAINS, joined
 from .rows import DEVICE

@@ -20,7 +20,7 @@ from typing import Any
 import pytest
 from draplugin.cel import compile_new
 from draplugin.cel._cost import worst_case
-from draplugin.cel.program import _deep_recursion
+from draplugin.cel._program import _deep_recursion
 
 from . import generate
 from .chains import CHAINS

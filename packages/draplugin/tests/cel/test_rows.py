@@ -14,8 +14,8 @@ from draplugin.cel import (
     compile_stored,
     parse_version,
 )
-from draplugin.cel.interpreter import Frame, evaluate
-from draplugin.cel.metering import Meter
+from draplugin.cel._interpreter import Frame, evaluate
+from draplugin.cel._metering import Meter
 
 from . import verdicts
 from .rows import DEVICE, POSITIONS, ROWS, expand

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from draplugin.cli import main
+from draplugin._cli import main
 
 from .test_explain import CLASS, TAINTED, allocated_claim, claim, device, selector, slice_of
 

@@ -3,9 +3,9 @@
 import json
 
 import pytest
-from draplugin.cli import main
+from draplugin._cli import main
 from draplugin.explain import _domains
-from draplugin.explain.lint import Context, lint
+from draplugin.explain._lint import Context, lint
 from draplugin.explain.spelling import Spelling
 
 from .test_explain import CLASS, DRIVER, claim, device, selector, slice_of

@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 from draplugin.api.claim import DeviceAllocationConfiguration
-from draplugin.explain.cluster import read_cluster
-from draplugin.explain.matching import Status
-from draplugin.explain.pod import explain_pod
-from draplugin.explain.report import Explanation, explain
+from draplugin.explain._cluster import read_cluster
+from draplugin.explain._matching import Status
+from draplugin.explain._pod import explain_pod
+from draplugin.explain._report import Explanation, explain
 
 DRIVER = "gpu.example.com"
 CLASS = {

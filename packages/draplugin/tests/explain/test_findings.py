@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from draplugin.cli import _cluster, main
+from draplugin._cli import cluster, main
 
 from . import test_lint as selectors
 from . import test_suggestions as cases
@@ -36,9 +36,9 @@ def stored(monkeypatch):
 
     def read(*_):
         created = [{**obj, "metadata": {**obj["metadata"], "uid": "u"}} for obj in objects]
-        return _cluster.Reading("play", (1, 37), created)
+        return cluster.Reading("play", (1, 37), created)
 
-    monkeypatch.setattr(_cluster, "read", read)
+    monkeypatch.setattr(cluster, "read", read)
     return objects
 
 

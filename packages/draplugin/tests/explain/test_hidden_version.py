@@ -3,8 +3,8 @@
 from unittest.mock import AsyncMock
 
 import pytest
-from draplugin.cel.environment import NEWEST
-from draplugin.cli._cluster import _version
+from draplugin._cli.cluster import _version
+from draplugin.cel._environment import NEWEST
 from draplugin.kube import Forbidden, NotFound
 
 

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 from draplugin.api import ResourceSlice, read
-from draplugin.explain.cluster import ClusterState
-from draplugin.explain.lint import Context, lint
+from draplugin.explain._cluster import ClusterState
+from draplugin.explain._lint import Context, lint
 
 from .test_explain import ATTRIBUTES, CLASS, claim, device, selector, slice_of
 

@@ -7,8 +7,8 @@ import json
 from contextlib import contextmanager
 
 import pytest
-from draplugin.cli import main
-from draplugin.testing.apiserver import LocalApiServer
+from draplugin._cli import main
+from draplugin.testing._apiserver import LocalApiServer
 
 from harness.cluster import controlplane
 from harness.cluster.kubectl import Kubectl

@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 import yaml
-from draplugin.cli import main
-from draplugin.explain import lint as module
+from draplugin._cli import main
+from draplugin.explain import _lint as module
 
 from .test_explain import CLASS, claim, device, slice_of
 
@@ -333,7 +333,7 @@ def test_an_interrupted_command_prints_no_traceback(
     def interrupted(_: object) -> int:
         raise error
 
-    monkeypatch.setattr("draplugin.cli.lint.run", interrupted)
+    monkeypatch.setattr("draplugin._cli.lint.run", interrupted)
     monkeypatch.setattr("os.dup2", lambda *_: None)
     assert main(["lint", "x"]) == (130 if error is KeyboardInterrupt else 0)
     assert capfd.readouterr().err == ""

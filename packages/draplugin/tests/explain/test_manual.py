@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from draplugin.cli import main
+from draplugin._cli import main
 
 PAGE = Path(__file__).parents[2] / "docs/deviceclass.md"
 _BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.DOTALL | re.MULTILINE)

@@ -4,9 +4,9 @@ import cProfile
 import json
 
 import pytest
-from draplugin.cli import main
-from draplugin.explain.cluster import read_cluster
-from draplugin.explain.report import explain
+from draplugin._cli import main
+from draplugin.explain._cluster import read_cluster
+from draplugin.explain._report import explain
 
 from .test_command import write
 from .test_explain import CLASS, DRIVER, allocated_claim, claim, device, selector, slice_of

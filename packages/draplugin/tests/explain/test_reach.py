@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from draplugin.cli import main
+from draplugin._cli import main
 from draplugin.validation import validate
 
 V1 = "resource.k8s.io/v1"

@@ -1,9 +1,9 @@
 """What lint and explain say about the same manifest on Kubernetes 1.37, 1.38 and later."""
 
 import pytest
+from draplugin._cli import main
 from draplugin.api.claim import DeviceToleration
 from draplugin.api.slice import DeviceTaint
-from draplugin.cli import main
 
 from .test_command import write
 from .test_explain import ATTRIBUTES, CLASS, DRIVER, claim, device, selector, slice_of

@@ -20,11 +20,11 @@ from http import HTTPStatus
 
 import pytest
 from draplugin.api import ResourceClaim, read
-from draplugin.explain.allocator import allocate
-from draplugin.explain.cluster import ClusterState, read_cluster
-from draplugin.explain.eviction import evictions
-from draplugin.explain.matching import AllocatedDevice, DeviceId
-from draplugin.explain.report import Explanation, explain
+from draplugin.explain._allocator import allocate
+from draplugin.explain._cluster import ClusterState, read_cluster
+from draplugin.explain._eviction import evictions
+from draplugin.explain._matching import AllocatedDevice, DeviceId
+from draplugin.explain._report import Explanation, explain
 
 from harness.waiting import wait_until
 

@@ -3,10 +3,10 @@
 import random
 
 import pytest
-from draplugin.cli import main
-from draplugin.explain import allocator
-from draplugin.explain.cluster import read_cluster
-from draplugin.explain.report import explain
+from draplugin._cli import main
+from draplugin.explain import _allocator as allocator
+from draplugin.explain._cluster import read_cluster
+from draplugin.explain._report import explain
 
 from .test_command import write
 from .test_explain import (

@@ -3,11 +3,11 @@
 import json
 
 import pytest
-from draplugin.api.files import read_documents
-from draplugin.cli import main
+from draplugin._cli import main
+from draplugin.api._files import read_documents
+from draplugin.explain._cluster import read_cluster
 from draplugin.explain._extended import counts
-from draplugin.explain.cluster import read_cluster
-from draplugin.explain.report import explain
+from draplugin.explain._report import explain
 
 from harness.waiting import wait_until
 

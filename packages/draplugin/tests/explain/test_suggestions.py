@@ -4,9 +4,9 @@ import json
 import re
 
 import pytest
-from draplugin.api.files import read_documents
-from draplugin.cli import common
-from draplugin.explain.lint import Context, lint
+from draplugin._cli import common
+from draplugin.api._files import read_documents
+from draplugin.explain._lint import Context, lint
 
 
 def parse(text):

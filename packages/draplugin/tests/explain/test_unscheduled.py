@@ -1,7 +1,7 @@
 """explain reports no success for a pod that the scheduler has refused."""
 
 import pytest
-from draplugin.cli import main
+from draplugin._cli import main
 
 from .test_command import write
 from .test_explain import (

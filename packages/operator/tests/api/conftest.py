@@ -21,7 +21,7 @@ from bluezclient import Address
 from bluezclient.testing import FakeBluez, Peer
 from dbus_fast.aio import MessageBus
 from draplugin.kube import LEASES, NODES, RESOURCESLICES, SECRETS, Api, NotFound, Object, Resource
-from draplugin.testing.kubelet import FakeKubelet
+from draplugin.testing._kubelet import FakeKubelet
 from uinputrelay import AbsInfo, DesiredState, NodeState, Observed, PeripheralState, Snapshot
 from uinputrelay._daemon import Daemon
 

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from bluetooth_operator.act.api import leadership, node_lease
 from draplugin.kube import Api, Change, Resource, Unavailable
-from draplugin.kube.transport import Endpoint, Transport
+from draplugin.kube._transport import Endpoint, Transport
 
 from ..simulation.network import Network
 from ..simulation.server import Server

@@ -10,7 +10,7 @@ from collections.abc import AsyncIterator
 import pytest
 from bluetooth_operator import names
 from draplugin.kube import DEVICECLASSES, Object
-from draplugin.testing.kubelet import PrepareFailed
+from draplugin.testing._kubelet import PrepareFailed
 
 from .conftest import System
 from .test_operator import ALL, delivered, pair, prepare

@@ -16,7 +16,7 @@ import pytest
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 from draplugin import ClaimRef
 from draplugin.kube import NODES, RESOURCECLAIMS, RESOURCESLICES, SECRETS, Api, Reflector
-from draplugin.kube.kubeconfig import Kubeconfig
+from draplugin.kube._kubeconfig import Kubeconfig
 
 from harness.cluster.kubectl import Kubectl
 from harness.scenario import load

@@ -14,7 +14,7 @@ from bluetooth_operator.kinds.reasons import Reason
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 from draplugin import ClaimRef
 from draplugin.kube import PODS, RESOURCECLAIMS, RESOURCESLICES, SECRETS, Object
-from draplugin.testing.kubelet import PrepareFailed
+from draplugin.testing._kubelet import PrepareFailed
 
 from harness.cluster.kubectl import Kubectl
 from harness.waiting import until

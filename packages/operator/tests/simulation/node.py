@@ -25,9 +25,10 @@ from bluezclient import Address, Client
 from bluezclient._connection import reconnect
 from bluezclient.storage import KernelAdapter
 from bluezclient.testing import LoopbackBroker
-from draplugin.driver.claimservice import ClaimService
+from draplugin.driver._claimservice import ClaimService
 from draplugin.driver.slices import _cleanup
-from draplugin.kube import SECRETS, Api, reflector
+from draplugin.kube import SECRETS, Api
+from draplugin.kube import _reflector as reflector
 
 from .bluetoothd import Bluetoothd
 from .network import Network

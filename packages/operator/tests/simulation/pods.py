@@ -11,7 +11,7 @@ from typing import Any, ParamSpec, TypeVar
 from bluetooth_operator import names
 from bluezclient import Address
 from draplugin import ClaimRef
-from draplugin.driver.claimservice import ClaimService
+from draplugin.driver._claimservice import ClaimService
 from uinputrelay import AbsInfo, DesiredState, NodeState, Observed, PeripheralState, Snapshot
 
 P = ParamSpec("P")

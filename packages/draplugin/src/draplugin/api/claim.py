@@ -1,6 +1,6 @@
 """ResourceClaim and ResourceClaimTemplate: requested devices, and those that were allocated.
 
-The classes follow resource.k8s.io/v1; draplugin.api.versions converts the other versions.
+The classes follow resource.k8s.io/v1; draplugin.api._versions converts the other versions.
 Reference: k8s.io/api/resource/v1 at v0.37.
 """
 
@@ -10,9 +10,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from .codec import REQUIRED, QuantityText, RawJson, named, required
-from .deviceclass import DeviceSelector, OpaqueDeviceConfiguration
-from .meta import Condition, ListMeta, ObjectMeta
+from ._codec import REQUIRED, QuantityText, RawJson, named, required
+from ._deviceclass import DeviceSelector, OpaqueDeviceConfiguration
+from ._meta import Condition, ListMeta, ObjectMeta
 from .nodes import NodeSelector
 from .slice import DeviceTaint
 

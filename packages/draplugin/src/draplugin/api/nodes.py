@@ -9,7 +9,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from .codec import REQUIRED, required
+from ._codec import REQUIRED, required
 
 _INTEGER = re.compile(r"[+-]?[0-9]+\Z", re.ASCII)
 

@@ -1,6 +1,6 @@
 """ResourceSlice: the devices that a driver publishes.
 
-The classes follow resource.k8s.io/v1; draplugin.api.versions converts the other versions.
+The classes follow resource.k8s.io/v1; draplugin.api._versions converts the other versions.
 Reference: k8s.io/api/resource/v1 at v0.37.
 """
 
@@ -10,8 +10,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from .codec import REQUIRED, QuantityText, named, required
-from .meta import ListMeta, ObjectMeta
+from ._codec import REQUIRED, QuantityText, named, required
+from ._meta import ListMeta, ObjectMeta
 from .nodes import NodeSelector
 
 __all__ = [

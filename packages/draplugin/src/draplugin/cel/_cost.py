@@ -15,7 +15,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from draplugin.cel.ast import (
+from draplugin.cel._ast import (
     ACCUMULATOR,
     Aggregate,
     Call,
@@ -25,9 +25,9 @@ from draplugin.cel.ast import (
     Node,
     Select,
 )
-from draplugin.cel.functions.library import Overload
-from draplugin.cel.types import Type
-from draplugin.cel.values import size
+from draplugin.cel._functions.library import Overload
+from draplugin.cel._types import Type
+from draplugin.cel._values import size
 
 PER_CHARACTER = 0.1
 PER_PATTERN_CHARACTER = 0.25

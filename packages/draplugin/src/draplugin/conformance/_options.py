@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from draplugin.driver.environment import NodeEnvironment
+from draplugin.driver._environment import NodeEnvironment
 
 from .harness import DriverFactory
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 import pytest_asyncio
 
-from draplugin.testing.apiserver import ApiServerNotFound, find_assets
+from draplugin.testing._apiserver import ApiServerNotFound, find_assets
 from draplugin.testing.fixtures import api_server, kubelet_root
 
 from . import _options

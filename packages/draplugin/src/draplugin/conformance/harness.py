@@ -14,16 +14,16 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, TypeVar
 
-from draplugin.api.codec import decode
+from draplugin.api._codec import decode
 from draplugin.api.nodes import NodeSelector
-from draplugin.driver.environment import NodeEnvironment
-from draplugin.driver.model import ClaimRef
+from draplugin.driver._environment import NodeEnvironment
+from draplugin.driver._model import ClaimRef
 from draplugin.kube import EVENTS, NODES, RESOURCECLAIMS, RESOURCESLICES, Api, Object
-from draplugin.kube.kubeconfig import Kubeconfig
-from draplugin.kube.resources import uid_of
-from draplugin.kube.transport import Endpoint, Transport
+from draplugin.kube._kubeconfig import Kubeconfig
+from draplugin.kube._resources import uid_of
+from draplugin.kube._transport import Endpoint, Transport
 from draplugin.testing import FakeKubelet, Timings
-from draplugin.testing.kubelet import RegisteredPlugin
+from draplugin.testing._kubelet import RegisteredPlugin
 
 from . import _claims
 

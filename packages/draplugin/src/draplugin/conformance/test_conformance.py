@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from draplugin.driver.model import ClaimRef
-from draplugin.driver.wire import HEALTH_SERVICES
+from draplugin.driver._model import ClaimRef
+from draplugin.driver._wire import HEALTH_SERVICES
 from draplugin.kube import NODES, RESOURCECLAIMS, RESOURCESLICES, ApiError, Object
-from draplugin.kube.resources import uid_of
+from draplugin.kube._resources import uid_of
 from draplugin.testing import FakeKubelet, PreparedDevice, PrepareFailed
 
 from .harness import Harness, eventually

@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, get_args
 
-from draplugin.api.codec import encode
+from draplugin.api._codec import encode
 
 from ._fields import completed
-from .model import DeviceNode, Hook, HookName, Mount, NetDevice, Prepared
+from ._model import DeviceNode, Hook, HookName, Mount, NetDevice, Prepared
 
 CDI_VERSION = "0.6.0"
 # The ID of a device with only this edit is not returned to the kubelet.

@@ -22,9 +22,9 @@ from typing import Any
 from draplugin.api.nodes import NodeSelectorTerm
 
 from . import _files, cdi
-from .environment import NodeEnvironment
-from .model import Claim, ClaimRef, Prepared, PreparedClaim, Refused
-from .sockets import check_driver_name
+from ._environment import NodeEnvironment
+from ._model import Claim, ClaimRef, Prepared, PreparedClaim, Refused
+from ._sockets import check_driver_name
 
 _log = logging.getLogger(__name__)
 _SUFFIX = ".undo.json"

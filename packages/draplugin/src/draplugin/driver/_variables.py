@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from .model import PreparedClaim
+from ._model import PreparedClaim
 
 
 def conflicts(claims: Iterable[PreparedClaim]) -> Iterator[str]:

@@ -22,10 +22,10 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
-from draplugin.api.codec import decode
+from draplugin.api._codec import decode
 
 from . import _edits, _files
-from .model import ClaimRef, Prepared, PreparedClaim
+from ._model import ClaimRef, Prepared, PreparedClaim
 
 #: The version of CDI in a file, unless one of its edits needs a later version.
 CDI_VERSION = _edits.CDI_VERSION

@@ -13,12 +13,12 @@ from typing import Any
 
 from draplugin.api import DecodeProblem, DeviceClass, ResourceClaim
 from draplugin.api._models import Readable, plain
+from draplugin.api._reading import read_lenient
+from draplugin.api._versions import Object
 from draplugin.api.claim import DeviceAllocationConfiguration, DeviceAllocationResult, RequestSpec
-from draplugin.api.reading import read_lenient
-from draplugin.api.versions import Object
-from draplugin.kube.resources import DEVICECLASSES, RESOURCECLAIMS, Resource
+from draplugin.kube._resources import DEVICECLASSES, RESOURCECLAIMS, Resource
 
-from .model import Allocation, Claim, OpaqueConfig, Refused
+from ._model import Allocation, Claim, OpaqueConfig, Refused
 
 _CONFIG = "status.allocation.devices.config"
 

@@ -16,15 +16,15 @@ from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any
 
-from draplugin.api.formats import C_IDENTIFIER
+from draplugin.api._formats import C_IDENTIFIER
 from draplugin.cel import CompileError, Issue, UnavailableError, compile_stored
-from draplugin.cel.ast import Call, Ident, Literal, Node, Select, children
-from draplugin.cel.environment import environment
-from draplugin.cel.lexer import KEYWORDS, Source, Token, tokenize
-from draplugin.cel.parser import parse
-from draplugin.cel.program import _deep_recursion
+from draplugin.cel._ast import Call, Ident, Literal, Node, Select, children
+from draplugin.cel._environment import environment
+from draplugin.cel._lexer import KEYWORDS, Source, Token, tokenize
+from draplugin.cel._parser import parse
+from draplugin.cel._program import _deep_recursion
 
-from . import guards
+from . import _guards as guards
 from .spelling import Correction, installed
 
 _GROUPS = {"device.attributes": "attributes", "device.capacity": "capacity"}

@@ -12,9 +12,10 @@ from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from typing import Any
 
-from draplugin.api import DeviceClass, ResourceClaim, quantity, read
+from draplugin.api import DeviceClass, ResourceClaim, read
+from draplugin.api import _quantity as quantity
 
-from .workloads import _IMPLICIT, items_at, mapping_at
+from ._workloads import _IMPLICIT, items_at, mapping_at
 
 _ANNOTATION = "resource.kubernetes.io/extended-resource-claim"
 

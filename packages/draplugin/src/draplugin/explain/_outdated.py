@@ -9,13 +9,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from draplugin.api._reading import read_lenient
+from draplugin.api._versions import GROUP, VERSIONS, Object, convert
 from draplugin.api._yaml import dump
-from draplugin.api.reading import read_lenient
-from draplugin.api.versions import GROUP, VERSIONS, Object, convert
 from draplugin.cel import Version
 from draplugin.validation import SERVED, Cause
 
-from .workloads import mapping_at
+from ._workloads import mapping_at
 
 _CLASSIC = (f"{GROUP}/v1alpha1", f"{GROUP}/v1alpha2")
 _UNNEEDED = "delete it, because Kubernetes or the driver creates what replaces it"

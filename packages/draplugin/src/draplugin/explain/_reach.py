@@ -11,9 +11,9 @@ from draplugin.api import ResourceClaim, ResourceSlice
 from draplugin.api.nodes import NodeSelector, NodeSelectorRequirement
 from draplugin.api.slice import Device, ResourceSliceSpec
 
-from .cluster import ClusterState, Node
-from .matching import DeviceId, Status
-from .rows import Row
+from ._cluster import ClusterState, Node
+from ._matching import DeviceId, Status
+from ._rows import Row
 
 _Selection = ResourceSliceSpec | Device
 _OPERATORS = {"In": "=", "NotIn": "!=", "Gt": ">", "Lt": "<"}

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from draplugin.api.versions import GROUP
+from draplugin.api._versions import GROUP
 
-from .cluster import ClusterState
-from .lint import Context, lint
+from ._cluster import ClusterState
+from ._lint import Context, lint
 
 # Warnings that describe what a selector does on the devices, which an explanation shows itself.
 # Every other finding names a mistake, such as a misspelt attribute.

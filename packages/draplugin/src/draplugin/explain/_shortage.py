@@ -15,7 +15,7 @@ from fractions import Fraction
 from itertools import accumulate
 from typing import NamedTuple
 
-from .usage import Counters
+from ._usage import Counters
 
 # The position of a request, how many items it needs, and the items that it can use.
 _Choices = tuple[int, int, AbstractSet[Hashable]]

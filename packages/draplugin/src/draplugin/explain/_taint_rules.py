@@ -12,11 +12,11 @@ from dataclasses import replace
 from typing import Any
 
 from draplugin.api import DeviceClass, ResourceSlice
-from draplugin.api.codec import decode
+from draplugin.api._codec import decode
 from draplugin.api.slice import Device, DeviceTaint
 
-from .matching import evaluate, selector_input
-from .workloads import items_at, mapping_at
+from ._matching import evaluate, selector_input
+from ._workloads import items_at, mapping_at
 
 
 def apply_rules(

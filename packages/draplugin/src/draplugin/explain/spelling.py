@@ -15,9 +15,9 @@ from typing import Any
 
 from draplugin.api import ResourceSlice
 from draplugin.cel import CompileError, UnavailableError, compile_stored
-from draplugin.cel.ast import Aggregate, Call, Literal, Node
+from draplugin.cel._ast import Aggregate, Call, Literal, Node
 
-from . import guards
+from . import _guards as guards
 
 __all__ = [
     "ENTRY_POINTS",

@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from draplugin.api import files
+from draplugin.api import _files as files
 
-from .errors import NotConfigured
+from ._errors import NotConfigured
 
 Section = Mapping[str, Any]
 _PATHS = ("certificate-authority", "client-certificate", "client-key", "tokenFile")

@@ -14,7 +14,7 @@ from datetime import datetime
 from pathlib import Path
 
 from ._config_files import Section, read_object
-from .errors import NotConfigured
+from ._errors import NotConfigured
 
 _GROUP = "client.authentication.k8s.io"
 

@@ -8,9 +8,9 @@ import ssl
 from pathlib import Path
 from typing import Any
 
-from .errors import NotConfigured
-from .serviceaccount import tls_context
-from .transport import Endpoint
+from ._errors import NotConfigured
+from ._serviceaccount import tls_context
+from ._transport import Endpoint
 
 
 class ClientCredentials:

@@ -7,7 +7,7 @@ from typing import Any
 import aiohttp
 from aiohttp_socks import ProxyConnectionError, ProxyConnector, ProxyError, ProxyTimeoutError
 
-from .errors import NotConfigured
+from ._errors import NotConfigured
 
 
 class _Connector(ProxyConnector):

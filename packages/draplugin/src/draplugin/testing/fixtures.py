@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 import pytest_asyncio
 
-from .apiserver import ApiServerNotFound, LocalApiServer, find_assets
-from .kubelet import FakeKubelet
+from ._apiserver import ApiServerNotFound, LocalApiServer, find_assets
+from ._kubelet import FakeKubelet
 
 
 @pytest.fixture(scope="session")

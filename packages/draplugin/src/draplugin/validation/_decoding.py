@@ -17,16 +17,17 @@ from dataclasses import dataclass
 from functools import cache
 from typing import Any
 
-from draplugin.api import claim, meta
+from draplugin.api import _meta as meta
+from draplugin.api import claim
 from draplugin.api import slice as slices
-from draplugin.api.codec import QuantityText, RawJson, decode, fields_of, json_type
-from draplugin.api.deviceclass import DeviceClassSpec
-from draplugin.api.reading import KINDS
-from draplugin.api.versions import version_of
+from draplugin.api._codec import QuantityText, RawJson, decode, fields_of, json_type
+from draplugin.api._deviceclass import DeviceClassSpec
+from draplugin.api._reading import KINDS
+from draplugin.api._versions import version_of
 from draplugin.cel import Version
 
+from ._findings import MISTYPED, UNKNOWN, Cause
 from ._scalars import quantity_problem, time_problem
-from .findings import MISTYPED, UNKNOWN, Cause
 
 
 class _Time:

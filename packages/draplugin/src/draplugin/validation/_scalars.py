@@ -6,8 +6,8 @@ import calendar
 import re
 from typing import Any
 
-from draplugin.api import quantity
-from draplugin.api.codec import json_type
+from draplugin.api import _quantity as quantity
+from draplugin.api._codec import json_type
 
 # metav1.Time uses Go's time.Parse, which accepts more than RFC 3339: an hour with one digit, a
 # comma before the fraction, and offsets up to 24:60. It accepts no leap second (time/format.go).

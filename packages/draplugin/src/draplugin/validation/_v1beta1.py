@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from .findings import INVALID, Field
+from ._findings import INVALID, Field
 
 _SET_EVEN_IF_EMPTY = ("selectors", "adminAccess", "tolerations", "capacity", "derivedAttributes")
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from ._findings import MISTYPED, Cause
 from ._scalars import quantity_problem, time_problem
-from .findings import MISTYPED, Cause
 
 # Each field is identified by the last two names of its path, without indexes. `*` is any key of a
 # map. Source: k8s.io/api at v0.37, core/v1, apps/v1 and batch/v1.

@@ -144,7 +144,7 @@ NO_KEYS = Keyring()
 
 def _lines(path: Path) -> list[str]:
     # This module loads yaml, which would cost memory on every node if it were imported at the top.
-    from draplugin.api import files
+    from draplugin.api import _files as files
 
     with path.open("rb") as file:
         try:

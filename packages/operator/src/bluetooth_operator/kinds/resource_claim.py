@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from draplugin import Allocation, ClaimRef
-from draplugin.api.codec import decode
+from draplugin.api._codec import decode
 from draplugin.kube import Object
 
 from .. import names

@@ -11,7 +11,7 @@ from functools import partial
 
 import pytest
 
-from draplugin.driver.model import ClaimRef
+from draplugin.driver._model import ClaimRef
 from draplugin.testing import PrepareFailed
 
 from ..harness import Harness, eventually

@@ -9,11 +9,11 @@ import random
 from collections.abc import Callable
 from dataclasses import replace
 
-from draplugin.api.versions import Object
+from draplugin.api._versions import Object
 from draplugin.kube import RESOURCESLICES, ApiError
-from draplugin.kube.background import BackgroundTask
-from draplugin.kube.errors import Conflict, Forbidden, Invalid, NotFound
-from draplugin.kube.resources import key_of, uid_of
+from draplugin.kube._background import BackgroundTask
+from draplugin.kube._errors import Conflict, Forbidden, Invalid, NotFound
+from draplugin.kube._resources import key_of, uid_of
 
 from . import _ownership as ownership
 from ._objects import pool_name_of

@@ -7,11 +7,11 @@ from dataclasses import replace
 from typing import Any
 
 from draplugin.api import slice as typed
+from draplugin.api._codec import DecodeError, decode, encode
 from draplugin.api._models import plain
-from draplugin.api.codec import DecodeError, decode, encode
-from draplugin.api.versions import Object
+from draplugin.api._versions import Object
 
-from ..model import Capacity, Device, Semver, Taint
+from .._model import Capacity, Device, Semver, Taint
 
 #: The name of a counter set -> the name of a counter -> its quantity.
 Counters = Mapping[str, Mapping[str, str]]

@@ -25,8 +25,8 @@ from __future__ import annotations
 import os
 from dataclasses import dataclass, replace
 
-from draplugin.api.versions import Object
-from draplugin.kube.resources import resource_version_of
+from draplugin.api._versions import Object
+from draplugin.kube._resources import resource_version_of
 
 # Seconds until the first question about a slice. The delay lets the other publishers of this
 # process start.

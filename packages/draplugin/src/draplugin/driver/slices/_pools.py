@@ -10,21 +10,21 @@ import asyncio
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import KW_ONLY, dataclass, field
 
-from draplugin.api import formats
-from draplugin.api.limits import MAX_DEVICES_WITH_TAINTS
+from draplugin.api import _formats as formats
+from draplugin.api._limits import MAX_DEVICES_WITH_TAINTS
 from draplugin.api.nodes import NodeSelector, NodeSelectorRequirement, NodeSelectorTerm
 from draplugin.kube import Api
-from draplugin.kube.background import BackgroundTask
-from draplugin.kube.resources import Resource
+from draplugin.kube._background import BackgroundTask
+from draplugin.kube._resources import Resource
 
-from ..metrics import Recorder
-from ..model import Device
+from .._metrics import Recorder
+from .._model import Device
 from ._cleanup import Cleanup
 from ._objects import Counters, own_device
+from ._plan import Pool
+from ._publisher import Publication, _PoolWriter
 from ._scope import Scope
 from ._sharing import checked_counters
-from .plan import Pool
-from .publisher import Publication, _PoolWriter
 
 
 @dataclass(frozen=True, slots=True)

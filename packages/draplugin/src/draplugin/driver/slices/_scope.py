@@ -7,11 +7,11 @@ import contextlib
 import logging
 from collections.abc import Iterable
 
-from draplugin.api.versions import Object
+from draplugin.api._versions import Object
 from draplugin.kube import NODES, RESOURCESLICES, Api, Reflector
-from draplugin.kube.api import selectors
-from draplugin.kube.errors import Forbidden
-from draplugin.kube.resources import Resource, key_of, uid_of
+from draplugin.kube._api import selectors
+from draplugin.kube._errors import Forbidden
+from draplugin.kube._resources import Resource, key_of, uid_of
 
 from ..cdi import runtime_problem
 from ._objects import pool_name_of

@@ -7,9 +7,10 @@ pool.
 
 from __future__ import annotations
 
-from draplugin.api import formats, quantity
+from draplugin.api import _formats as formats
+from draplugin.api import _quantity as quantity
 
-from ..model import Capacity, Device
+from .._model import Capacity, Device
 from ._objects import Counters
 
 _COUNTERS_IN_A_SET = 32  # ResourceSliceMaxCountersPerCounterSet

@@ -12,7 +12,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
 from draplugin.kube import Unavailable
-from draplugin.kube.transport import MAX_CONNECTIONS
+from draplugin.kube._transport import MAX_CONNECTIONS
 
 from ...plan.actions import Action, ApiCall, IfAbandoned, MarkClaim
 

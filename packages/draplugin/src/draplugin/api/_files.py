@@ -1,0 +1,211 @@
+"""Read objects from YAML and JSON files, with the values that kubectl reads.
+
+For example, `yes`, `on` and `n` are booleans, dates are strings, and the last of two equal keys
+wins. The rules are from k8s.io/apimachinery pkg/util/yaml and k8s.io/cli-runtime pkg/resource.
+"""
+
+from __future__ import annotations
+
+import codecs
+import json
+import math
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from typing import IO, Any
+
+from . import _yaml
+from ._codec import json_type
+from ._yaml import MAX_DEPTH, Parsed, YamlError
+
+#: The maximum size of a file. For comparison, the slices of 1,000 nodes take about 10 MB.
+MAX_BYTES = 64 * 2**20
+_SEPARATOR = re.compile(r"^---(.*)\n?", re.MULTILINE)
+_SPACE = re.compile(r"[ \t\r\n]*")
+_LINE_END = re.compile(r"[ \t\r]*\n")
+_SURROGATE = re.compile("[\ud800-\udfff]")
+
+
+class FileError(ValueError):
+    """The text is not valid YAML or JSON, or contains something other than objects."""
+
+
+@dataclass(frozen=True, slots=True)
+class Document:
+    """An object in a file and its first line, or the `problem` if it cannot be read.
+
+    `duplicates` are the keys that occur twice, each with its line.
+    """
+
+    file: str
+    line: int
+    object: dict[str, Any] = field(default_factory=dict, hash=False)
+    problem: str = ""
+    duplicates: tuple[tuple[str, int], ...] = ()
+    _has_ignored_rest: bool = field(default=False, repr=False, compare=False)
+
+
+def read_text(file: IO[bytes]) -> str:
+    """Read a file as UTF-8, or as UTF-16 if it begins with that byte order mark.
+
+    Raises FileError if the file is too large or is not text.
+    """
+    data = file.read(MAX_BYTES + 1)
+    if len(data) > MAX_BYTES:
+        raise FileError(f"has more than {MAX_BYTES >> 20} MiB")
+    is_wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+    text = data.decode("utf-16" if is_wide else "utf-8-sig", "replace")
+    if "\0" in text:
+        raise FileError("is not a text file in UTF-8 or UTF-16")
+    return text
+
+
+def read_documents(text: str, file: str = "") -> Iterator[Document]:
+    """Yield a Document for each object in a YAML or JSON text; a list yields each of its items."""
+    for start, parsed in _values(_SURROGATE.sub("\ufffd", text.removeprefix("\ufeff"))):
+        if isinstance(parsed, YamlError):
+            yield Document(file, start + parsed.line, problem=str(parsed))
+            continue
+        duplicates = tuple((key, start + line) for key, line in parsed.duplicates)
+        try:
+            for line, obj in _objects(parsed.value, parsed.line, parsed.item_lines):
+                yield Document(
+                    file,
+                    start + line,
+                    obj,
+                    duplicates=duplicates,
+                    _has_ignored_rest=parsed.has_ignored_rest,
+                )
+                duplicates = ()
+        except FileError as error:
+            yield Document(file, start + parsed.line, problem=str(error))
+
+
+def _values(text: str) -> Iterator[tuple[int, Parsed | YamlError]]:
+    """Yield each parsed document or its error, with the line that its line numbers are relative to.
+
+    As long as the text is JSON, one object can follow another. YAML in flow style also begins with
+    a brace, and YAML can follow the first object.
+    """
+    position = 0
+    line = 1
+    count = 0
+    while text.startswith("{", start := _skip_space(text, position)):
+        line += text.count("\n", position, start)
+        position = start
+        try:
+            parsed, end = _json(text, start)
+        except json.JSONDecodeError as error:
+            if count < 2:
+                break
+            yield line, YamlError(error.msg, text.count("\n", start, error.pos))
+            return
+        except YamlError as error:
+            yield line, error
+            return
+        yield line, parsed
+        position = end
+        line = line + text.count("\n", start, end)
+        count = count + 1
+    # After JSON, the decoder skips the rest of the line if it is empty (consumeWhitespace).
+    if count and (rest := _LINE_END.match(text, position)):
+        position = rest.end()
+        line = line + 1
+    yield from _yaml_values(text[position:], line)
+
+
+def _skip_space(text: str, position: int) -> int:
+    match = _SPACE.match(text, position)
+    return match.end() if match else position
+
+
+def _yaml_values(text: str, line: int) -> Iterator[tuple[int, Parsed | YamlError]]:
+    """Yield each YAML document or its error, with the line that its line numbers are relative to.
+
+    The text is first split at the `---` lines, so that an error in one part does not hide the other
+    parts.
+    """
+    start = 0
+    for match in (*_SEPARATOR.finditer(text), None):
+        is_wrong = match and match[1].strip()[:1] not in ("", "#")
+        if match and match.start() == start and not is_wrong:
+            # Like Go's YAMLReader, keep a separator that has no text before it.
+            continue
+        part = text[start : match.start() if match else None]
+        try:
+            yield line, _yaml.first_document(part) if part.strip() else Parsed()
+        except YamlError as error:
+            yield line, error
+        line += part.count("\n")
+        if is_wrong:
+            yield line, YamlError("only a comment can follow --- in its line", 0)
+        start = match.end() if match else start
+        line = line + 1
+
+
+def _json(text: str, start: int) -> tuple[Parsed, int]:
+    parsed = Parsed()
+
+    def members(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+        result: dict[str, Any] = {}
+        for key, value in pairs:
+            if key in result:
+                parsed.duplicates.append((key, 0))
+            result[key] = value
+        return result
+
+    def refuse(_: str) -> None:
+        raise json.JSONDecodeError("this is not valid JSON", text, start)
+
+    decoder = json.JSONDecoder(
+        object_pairs_hook=members, parse_int=_number, parse_float=_number, parse_constant=refuse
+    )
+    try:
+        value, end = decoder.raw_decode(text, start)
+    except RecursionError:
+        raise _too_deep() from None
+    parsed.value = _checked(value, 0)
+    return parsed, end
+
+
+def _number(text: str) -> float | int:
+    if not math.isfinite(float(text)):
+        raise YamlError("a number is larger than 1e308", 0)
+    is_integer = text.lstrip("-").isdigit()
+    return _yaml.number(int(text) if is_integer else float(text))
+
+
+def _checked(value: Any, depth: int) -> Any:
+    """Return the JSON value with lone surrogates, such as \\ud800, replaced by U+FFFD as in Go.
+
+    Raises YamlError if the value is nested too deeply.
+    """
+    if depth > MAX_DEPTH:
+        raise _too_deep()
+    if isinstance(value, dict):
+        return {_checked(key, depth): _checked(member, depth + 1) for key, member in value.items()}
+    if isinstance(value, list):
+        return [_checked(item, depth + 1) for item in value]
+    return _SURROGATE.sub("\ufffd", value) if isinstance(value, str) else value
+
+
+def _too_deep() -> YamlError:
+    return YamlError(_yaml.TOO_DEEP, 0)
+
+
+def _objects(value: Any, line: int, item_lines: list[int]) -> Iterator[tuple[int, dict[str, Any]]]:
+    if value is None:
+        return
+    if not isinstance(value, dict):
+        raise FileError(f"expected an object, found {json_type(value)}")
+    kind = str(value.get("kind", ""))
+    items = value.get("items", "")
+    if not kind or not isinstance(items, list | None):
+        yield line, value
+        return
+    # The items of a list such as DeviceClassList do not repeat its version.
+    shared = {"apiVersion": value.get("apiVersion"), "kind": kind.removesuffix("List")}
+    for index, item in enumerate(items or ()):
+        is_typed = kind != "List" and isinstance(item, dict)
+        item_line = item_lines[index] if index < len(item_lines) else line
+        yield from _objects({**shared, **item} if is_typed else item, item_line, [])

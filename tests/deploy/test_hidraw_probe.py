@@ -5,7 +5,7 @@ import struct
 
 import pytest
 from kubectl_bluetooth.commands.test import probe
-from uinputrelay._hidraw.filter import DUALSENSE, DUALSHOCK, at_rest, input_report
+from uinputrelay._hidraw.report_filter import DUALSENSE, DUALSHOCK, at_rest, input_report
 
 MOTION = struct.pack("<6h", 90 * 16, -40 * 16, 3, 0, 8192, -4096)
 FINGER = bytes([7, 0x34, 0xC5, 0x2B])  # at 0x534, 0x2BC

@@ -4,7 +4,7 @@ import struct
 
 import pytest
 from kubectl_bluetooth.commands.test.probe import is_measured
-from uinputrelay._hidraw.filter import DUALSENSE, DUALSHOCK
+from uinputrelay._hidraw.report_filter import DUALSENSE, DUALSHOCK
 
 OF_A_GAMEPAD = (-1, -14, 4, 8861, -8831, 8832, -8850, 8890, -8868, 540, 540, *(8190, -8195) * 3)
 

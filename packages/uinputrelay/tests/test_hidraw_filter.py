@@ -8,8 +8,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from uinputrelay import InvalidValueError, Snapshot
-from uinputrelay._hidraw import filter
-from uinputrelay._hidraw.filter import DUALSENSE, DUALSHOCK
+from uinputrelay._hidraw import report_filter
+from uinputrelay._hidraw.report_filter import DUALSENSE, DUALSHOCK
 
 MODELS = pytest.mark.parametrize("model", [DUALSENSE, DUALSHOCK], ids=["DualSense", "DualShock 4"])
 # The bits of the common part of an output report that may ever be set, from hid-playstation.c.
@@ -37,7 +37,7 @@ def dualsense(header=b"\x31\x00\x10", **fields):
 def effects_after(model, *reports):
     effects = b""
     for report in reports:
-        effects = filter.with_report(model, effects, report)
+        effects = report_filter.with_report(model, effects, report)
     return effects
 
 
@@ -55,7 +55,7 @@ any_reports = st.one_of(
 @given(st.lists(any_reports, max_size=6), st.booleans())
 def test_the_gamepad_gets_one_kind_of_report_with_only_allowed_bits(model, reports, on_usb):
     effects = effects_after(model, *reports)
-    sent = filter.output_report(model, effects, on_usb=on_usb)
+    sent = report_filter.output_report(model, effects, on_usb=on_usb)
     header = model.usb_output[:1] if on_usb else model.output_header
     fields = sent[len(header) : None if on_usb else -4]
     allowed = ALLOWED[model.output_header[0]].ljust(len(fields), b"\0")
@@ -78,7 +78,7 @@ def test_only_one_report_number_has_an_effect(model):
 def test_a_report_with_a_wrong_checksum_changes_nothing(model, body, offset, change):
     report = bytearray(signed(model.output_header[:1] + body))
     report[offset] ^= change
-    assert filter.with_report(model, model.off, bytes(report)) == model.off
+    assert report_filter.with_report(model, model.off, bytes(report)) == model.off
 
 
 RUMBLE = dualsense(at0=0x03, at2=7, at3=9)
@@ -120,33 +120,33 @@ def test_only_a_few_feature_reports_are_answered_even_if_others_are_stored(model
     answers = {
         number: answer
         for number in range(256)
-        if (answer := filter.feature_report(model, number, copies, "A0:AB:51:33:B7:12"))
+        if (answer := report_filter.feature_report(model, number, copies, "A0:AB:51:33:B7:12"))
     }
     assert answers.keys() == ({0x05, 0x09, 0x20} if model is DUALSENSE else {0x02, 0x05, 0xA3})
     assert answers.get(0x09, bytes(16))[7:16] == bytes(9)
 
 
 def test_a_dualsense_tells_its_own_address():
-    report = filter.feature_report(DUALSENSE, 0x09, {}, "A0:AB:51:33:B7:12")
+    report = report_filter.feature_report(DUALSENSE, 0x09, {}, "A0:AB:51:33:B7:12")
     assert (len(report), report[:7].hex()) == (20, "0912b73351aba0")
 
 
 @MODELS
 @given(st.binary(max_size=100))
 def test_a_program_gets_only_whole_reports_with_the_state_of_the_controls(model, report):
-    passed = filter.input_report(model, report)
+    passed = report_filter.input_report(model, report)
     assert passed is None or (len(passed), passed[0]) == (78, model.input_header[0])
 
 
 @MODELS
 @given(bodies)
 def test_a_report_at_rest_is_valid_and_stays_the_same(model, body):
-    resting = filter.at_rest(model, signed(model.input_header[:1] + body, b"\xa1"))
-    assert resting == signed(resting[:-4], b"\xa1") == filter.at_rest(model, resting)
+    resting = report_filter.at_rest(model, signed(model.input_header[:1] + body, b"\xa1"))
+    assert resting == signed(resting[:-4], b"\xa1") == report_filter.at_rest(model, resting)
 
 
 def test_the_short_report_of_a_simple_dualshock_has_its_controls_and_no_finger():
-    report = filter.input_report(DUALSHOCK, bytes([1, 10, 20, 30, 40, 0x28, 0, 0, 50, 60]))
+    report = report_filter.input_report(DUALSHOCK, bytes([1, 10, 20, 30, 40, 0x28, 0, 0, 50, 60]))
     assert report == signed(report[:-4], b"\xa1")
     assert (list(report[3:12]), report[37]) == ([10, 20, 30, 40, 0x28, 0, 0, 50, 60], 0x80)
 
@@ -154,9 +154,9 @@ def test_the_short_report_of_a_simple_dualshock_has_its_controls_and_no_finger()
 @pytest.mark.parametrize(
     ("report", "offset"),
     [
-        (filter.at_rest(DUALSENSE), 54),
-        (filter.at_rest(DUALSHOCK), 32),
-        (filter.input_report(DUALSHOCK, b"\x01" + bytes(9)), 32),
+        (report_filter.at_rest(DUALSENSE), 54),
+        (report_filter.at_rest(DUALSHOCK), 32),
+        (report_filter.input_report(DUALSHOCK, b"\x01" + bytes(9)), 32),
     ],
     ids=["a sleeping DualSense", "a sleeping DualShock 4", "a clone without a charge"],
 )
@@ -166,7 +166,7 @@ def test_an_unknown_charge_is_not_a_level_that_a_battery_can_have(report, offset
 
 def test_the_calibration_of_a_dualshock_on_usb_is_converted():
     ideal = DUALSHOCK.features
-    assert filter.calibrations_from_usb(ideal[2]) == {2: ideal[2], 5: ideal[5]}
+    assert report_filter.calibrations_from_usb(ideal[2]) == {2: ideal[2], 5: ideal[5]}
 
 
 PLAIN = Snapshot("Pad", 5, 0x054C, 0x0CE6, 1)

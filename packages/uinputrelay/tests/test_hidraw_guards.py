@@ -15,7 +15,7 @@ from uinputrelay._hidraw import device as _device
 from uinputrelay._hidraw import gamepad as _gamepad
 from uinputrelay._hidraw import kernellog
 from uinputrelay._hidraw import mirror as _mirror
-from uinputrelay._hidraw.filter import DUALSENSE, DUALSHOCK
+from uinputrelay._hidraw.report_filter import DUALSENSE, DUALSHOCK
 from uinputrelay._hidraw.requests import Requests
 
 from .test_hidraw_filter import GREEN, RUMBLE, WEAPON, signed

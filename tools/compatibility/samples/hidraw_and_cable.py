@@ -29,7 +29,7 @@ from uinputrelay import HidrawState, PeripheralState
 from uinputrelay import _protocol as protocol
 from uinputrelay._engine import hidraw
 from uinputrelay._handover.store import DescriptorStore
-from uinputrelay._hidraw import device, filter
+from uinputrelay._hidraw import device, report_filter
 from uinputrelay._hidraw import requests as _requests
 from uinputrelay._hidraw.mirror import HidrawMirror
 
@@ -108,7 +108,7 @@ def _handover() -> Iterator[tuple[str, dict[str, str]]]:
             error = devices._create(PAD.colons, node, set())
         assert not error
         requests = devices._served[PAD.colons].mirror._requests
-        report = filter.output_report(filter.DUALSENSE, EFFECTS, on_usb=False)
+        report = report_filter.output_report(report_filter.DUALSENSE, EFFECTS, on_usb=False)
         for kind in (_requests._OPEN, _requests._OUTPUT):
             # struct uhid_output_req of include/uapi/linux/uhid.h, after the type of the event.
             requests._handle(struct.pack("<I4096sH", kind, report, len(report)))

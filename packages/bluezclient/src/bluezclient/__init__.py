@@ -58,7 +58,7 @@ else:
     _MODULES = {
         "AgentRegistration": "_pairing.agent_registration",
         "Capability": "_pairing.agent",
-        "Client": "client",
+        "Client": "_client",
         "PairingWindow": "_pairing.pairing_window",
         "Prompt": "_pairing.agent",
         "PromptKind": "_pairing.agent",

@@ -58,20 +58,20 @@ if TYPE_CHECKING:
 else:
     _NAMES = {
         "driver._undo": ("UndoLog",),
-        "driver.environment": ("NodeEnvironment", "wait_for_termination"),
-        "driver.health": ("HealthHandler",),
-        "driver.metrics": ("PrometheusRecorder", "Recorder"),
-        "driver.model": (
+        "driver._environment": ("NodeEnvironment", "wait_for_termination"),
+        "driver._health": ("HealthHandler",),
+        "driver._metrics": ("PrometheusRecorder", "Recorder"),
+        "driver._model": (
             *("Allocation", "AttributeValue", "Claim", "ClaimRef", "Device", "DeviceNode"),
             *("Handler", "Mount", "OpaqueConfig", "Prepared", "PreparedClaim", "Refused"),
             *("Capacity", "Semver", "Taint", "Toleration", "Hook", "HookName", "NetDevice"),
         ),
-        "driver.plugin": ("Plugin", "Registration"),
+        "driver._plugin": ("Plugin", "Registration"),
         "driver.slices": (
             *("Omission", "Publication", "SlicePublisher", "cut_string"),
             *("DevicePool", "PoolPublisher"),
         ),
-        "driver.wire": ("DeviceHealth",),
+        "driver._wire": ("DeviceHealth",),
         "kube": ("Api", "Reflector"),
         "parameters": ("parameters_for",),
     }

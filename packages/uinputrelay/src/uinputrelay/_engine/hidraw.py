@@ -22,10 +22,10 @@ from .._feedback.leds import folder_of, repaint
 from .._handover.memory_file import memory_file
 from .._handover.store import DescriptorStore
 from .._hidraw import device as _device
-from .._hidraw.filter import MODELS, has_hidraw
 from .._hidraw.gamepad import Gamepad
 from .._hidraw.kernellog import KernelLog
 from .._hidraw.mirror import HidrawMirror
+from .._hidraw.report_filter import MODELS, has_hidraw
 from .._model import INPUT_MAJOR, DesiredState, HidrawState, MirrorId, _read_hidraw
 from .eventloop import IMMEDIATELY, EventLoop
 from .node import MirroredNode

@@ -18,7 +18,7 @@ from pathlib import Path
 
 from .._model import HidrawState
 from .._snapshot import Snapshot
-from .filter import MODELS, SONY
+from .report_filter import MODELS, SONY
 
 FIRST_NUMBER = 32
 NUMBERS = range(FIRST_NUMBER, 64)  # the end is HIDRAW_MAX_DEVICES of include/uapi/linux/hidraw.h

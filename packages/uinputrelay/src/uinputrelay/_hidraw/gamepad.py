@@ -10,7 +10,7 @@ from pathlib import Path
 
 from .._inputs.addresses import HidDevice
 from .._inputs.cable import is_on_usb
-from .filter import DUALSENSE, Model, calibrations_from_usb, output_report, with_checksum
+from .report_filter import DUALSENSE, Model, calibrations_from_usb, output_report, with_checksum
 
 _HIDIOCGFEATURE = 0xC0004807  # include/uapi/linux/hidraw.h, without the size in bits 16 to 29
 _CALIBRATION_ON_USB = 0x02  # the number of that feature report of a DualShock 4

@@ -21,7 +21,7 @@ from pathlib import Path
 
 from .._inputs.addresses import HidDevice
 from .._kernel.ioctls import in_background
-from . import filter
+from . import report_filter
 from .gamepad import Gamepad
 from .requests import Requests
 
@@ -44,7 +44,9 @@ RESTORE_AT = (0.0, 0.5, 1.0, 2.0, 4.0, 8.0)
 _SWITCH_INTERVAL = 0.0005  # s
 _RETRY = 1.0  # s after a failure
 _NEVER = float("inf")
-_INPUT_HEADER = struct.pack("<IH", 12, filter.SIZE)  # UHID_INPUT2 of include/uapi/linux/uhid.h
+_INPUT_HEADER = struct.pack(
+    "<IH", 12, report_filter.SIZE
+)  # UHID_INPUT2 of include/uapi/linux/uhid.h
 
 
 class HidrawMirror:
@@ -58,7 +60,7 @@ class HidrawMirror:
         self,
         fd: int,
         memory: int,
-        model: filter.Model,
+        model: report_filter.Model,
         address: str,
         *,
         on_features: Callable[[Mapping[int, bytes]], None],
@@ -162,7 +164,7 @@ class HidrawMirror:
 
     def _copy_input(self, fd: int) -> None:
         try:
-            report = filter.input_report(self._model, os.read(fd, 2 * filter.SIZE))
+            report = report_filter.input_report(self._model, os.read(fd, 2 * report_filter.SIZE))
         except BlockingIOError:
             return
         except OSError:  # the gamepad has disconnected
@@ -190,7 +192,7 @@ class HidrawMirror:
             # The gamepad can still be on, as when its cable may no longer be used.
             self._write(self._requests.effects and self._model.off)
             self._close_gamepad()
-            self._send(filter.at_rest(self._model, self._last_input))
+            self._send(report_filter.at_rest(self._model, self._last_input))
             self._was_away = True
         if hid is None or not Path(hid.sysfs_path).exists():
             return

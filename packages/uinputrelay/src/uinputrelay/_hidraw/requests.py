@@ -15,7 +15,7 @@ import time
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 
-from . import filter
+from . import report_filter
 
 # include/uapi/linux/uhid.h
 _OPEN, _CLOSE, _OUTPUT = 4, 5, 6
@@ -38,7 +38,7 @@ class Requests:
         self,
         fd: int,
         memory: int,
-        model: filter.Model,
+        model: report_filter.Model,
         address: str,
         on_change: Callable[[], None],
     ) -> None:
@@ -50,7 +50,7 @@ class Requests:
         stored = os.pread(memory, 1 + len(model.off), 0)
         self.is_open = stored[:1] == b"\x01"
         self.opened_at = 0.0
-        self.effects = filter.without_motors(model, stored[1:])
+        self.effects = report_filter.without_motors(model, stored[1:])
         self.features: Mapping[int, bytes] = {}
         self._changing = threading.Lock()
         self._end = os.eventfd(0, os.EFD_CLOEXEC)
@@ -60,7 +60,7 @@ class Requests:
     def stop_motors(self) -> None:
         """Remove the motors from the effects, so that they stay off until a program sets them."""
         with self._changing:
-            self.effects = filter.without_motors(self._model, self.effects)
+            self.effects = report_filter.without_motors(self._model, self.effects)
 
     def stop(self) -> None:
         """End the thread."""
@@ -81,7 +81,9 @@ class Requests:
         if kind == _GET_REPORT:
             report = b""
             if report_type == _FEATURE_REPORT:
-                report = filter.feature_report(self._model, number, self.features, self._address)
+                report = report_filter.feature_report(
+                    self._model, number, self.features, self._address
+                )
             header = struct.pack("<IIHH", _GET_REPLY, request, 0 if report else _EIO, len(report))
             os.write(self._fd, header + report)
         elif kind == _SET_REPORT:
@@ -95,7 +97,7 @@ class Requests:
     def _change(self, kind: int, event: bytes) -> None:
         if kind == _OUTPUT:
             (size,) = struct.unpack_from("<H", event, 4 + _MAX_DATA)
-            self.effects = filter.with_report(self._model, self.effects, event[4 : 4 + size])
+            self.effects = report_filter.with_report(self._model, self.effects, event[4 : 4 + size])
             return
         if kind == _OPEN:
             self.opened_at = time.monotonic()
@@ -103,4 +105,4 @@ class Requests:
         if kind == _CLOSE and self.effects:
             # A game that has crashed must not leave the motors running. A script that sets a colour
             # and ends at once expects the colour to stay.
-            self.effects = filter.only_lights(self._model, self.effects)
+            self.effects = report_filter.only_lights(self._model, self.effects)

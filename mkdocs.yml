@@ -69,7 +69,6 @@ nav:
       - Encrypt the Bluetooth keys: docs/how-to/encryption.md
       - Settings of bluetoothd: docs/how-to/settings.md
       - Update or roll back: docs/how-to/upgrading.md
-      - Steps for each release: packages/UPGRADING.md
       - Uninstall: docs/how-to/uninstall.md
       - Alerts, a dashboard, and a warning of low batteries: docs/how-to/alerts.md
       - Metrics and logs: docs/reference/metrics.md

@@ -55,7 +55,7 @@ choose_tag() {
 # rollback would otherwise install the new code under the old tag.
 check_given_tag() {
     release=${tag%%-*}
-    commit=$(sed -n "s/^| $release | \([0-9a-f]*\) |.*/\1/p" packages/UPGRADING.md)
+    commit=$(awk -v release="$release" '$1 == release { print $2 }' deploy/installer/releases.txt)
     if [ "$tag" = "$release" ]; then
         # A bare version is the user's own name, unless it is that of an earlier release.
         [ -n "$commit" ] && [ "$tag" != "$(manifest_tag)" ] || return 0

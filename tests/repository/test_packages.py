@@ -118,7 +118,9 @@ def test_a_package_has_readme_licence_changelog_and_type_marker(folder: str) -> 
     assert (home / "LICENSE").read_text() == (PACKAGES.parent / "LICENSE").read_text()
     fragments = [path.name for path in (home / "changelog.d").iterdir() if path.suffix == ".md"]
     for fragment in fragments:
-        assert re.fullmatch(r"[\w.-]+\.(added|changed|fixed|removed)\.md", fragment), fragment
+        assert re.fullmatch(r"[\w.-]+\.(upgrade|added|changed|fixed|removed)\.md", fragment), (
+            fragment
+        )
 
 
 @pytest.mark.parametrize("folder", FOLDERS)

@@ -15,7 +15,7 @@ from tools.images import build
 # The images get this tag and not their version, because an earlier commit can have the same version
 # as this checkout.
 TAG = "earlier"
-_UNTAGGED_RELEASE = "ddd73656"  # 0.6.0
+_RELEASES = build.ROOT / "deploy/installer/releases.txt"
 
 
 def release(revision: str) -> Path:
@@ -48,10 +48,14 @@ def with_tag(manifests: str) -> str:
     return re.sub(r"( image: )(?:\S+/)?([\w-]+)[:@]\S+", rf"\1\2:{TAG}", manifests)
 
 
+def releases() -> dict[str, str]:
+    """Return the commit of each release by its version, newest first."""
+    return dict(re.findall(r"^([\d.]+) (\w+)$", _RELEASES.read_text(), re.MULTILINE))
+
+
 def newest_release() -> str:
-    """Return the git tag of the operator's newest release, or the commit of 0.6.0 without a tag."""
-    tags = _git("tag", "--list", "operator-*", "--sort=-version:refname")
-    return tags.partition("\n")[0] or _UNTAGGED_RELEASE
+    """Return the commit of the newest release."""
+    return next(iter(releases().values()))
 
 
 def _git(*arguments: str) -> str:

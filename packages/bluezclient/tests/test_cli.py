@@ -146,7 +146,6 @@ async def test_bonds_are_listed_without_their_keys(
             "files": {"info": len(PAD_INFO), "cache": len(PAD_CACHE)},
             "missing": [],
             "complete": True,
-            "sealed": True,
         }
     ]
     assert KEY not in text + json.dumps(data)

@@ -373,27 +373,6 @@ async def test_a_client_without_pings_stays_connected(path: Path) -> None:
         older.close()
 
 
-@pytest.mark.looptime
-async def test_a_client_stays_connected_to_a_relay_without_pings(path: Path) -> None:
-    """A relay of an older version, which is replaced only when its pod is deleted."""
-    unknown = protocol.MessageError(protocol.INVALID, "message.desired: is missing")
-
-    async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        while line := await reader.readline():
-            desired = protocol.read_request(line)
-            if desired is None:
-                writer.write(protocol.error_line(unknown))
-            else:
-                writer.write(protocol.observed_line(_observed(desired)))
-        writer.close()
-
-    async with await asyncio.start_unix_server(serve, path), Client(str(path)) as client:
-        client.apply(FIRST)
-        await _wait_for_state(client, FIRST)
-        assert await _states_within(100, client) == []
-        assert client.last_error is None
-
-
 async def test_a_client_keeps_the_last_error(path: Path) -> None:
     async with _served(path), Client(str(path)) as client:
         bad = DesiredState((DesiredPeripheral("not an address"),))

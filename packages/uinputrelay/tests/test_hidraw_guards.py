@@ -11,10 +11,10 @@ from unittest.mock import MagicMock, Mock
 import pytest
 from uinputrelay import DesiredPeripheral, DesiredState, HidrawState, ReservedNumber, Snapshot
 from uinputrelay._engine import hidraw
-from uinputrelay._hidraw import device as _device
-from uinputrelay._hidraw import gamepad as _gamepad
+from uinputrelay._hidraw import device as device_module
+from uinputrelay._hidraw import gamepad as gamepad_module
 from uinputrelay._hidraw import kernellog
-from uinputrelay._hidraw import mirror as _mirror
+from uinputrelay._hidraw import mirror as mirror_module
 from uinputrelay._hidraw.report_filter import DUALSENSE, DUALSHOCK
 from uinputrelay._hidraw.requests import Requests
 
@@ -89,10 +89,10 @@ def mirror(requests_of, monkeypatch, tmp_path):
     requests._handle(output(RUMBLE))
     requests.stop = Mock()
     for name in ("threading", "select", "Gamepad", "in_background"):
-        monkeypatch.setattr(_mirror, name, MagicMock())
-    monkeypatch.setattr(_mirror.sys, "setswitchinterval", Mock())
-    monkeypatch.setattr(_mirror, "Requests", lambda *_: requests)
-    made = _mirror.HidrawMirror(
+        monkeypatch.setattr(mirror_module, name, MagicMock())
+    monkeypatch.setattr(mirror_module.sys, "setswitchinterval", Mock())
+    monkeypatch.setattr(mirror_module, "Requests", lambda *_: requests)
+    made = mirror_module.HidrawMirror(
         requests._fd, -1, DUALSENSE, ADDRESS, on_features=Mock(), on_gamepad=Mock()
     )
     made._connect(SimpleNamespace(sysfs_path=tmp_path))
@@ -121,8 +121,8 @@ def test_the_motors_stop_on_a_gamepad_that_is_given_up_and_stay_off_at_its_retur
 
 def test_the_gamepad_gets_at_most_one_report_in_each_interval(mirror, monkeypatch):
     sent = []
-    for now in (1.0, 1.0 + _mirror.WRITE_INTERVAL / 2, 1.0 + _mirror.WRITE_INTERVAL):
-        monkeypatch.setattr(_mirror, "time", Mock(monotonic=lambda now=now: now))
+    for now in (1.0, 1.0 + mirror_module.WRITE_INTERVAL / 2, 1.0 + mirror_module.WRITE_INTERVAL):
+        monkeypatch.setattr(mirror_module, "time", Mock(monotonic=lambda now=now: now))
         mirror._write_at = [0.0]
         mirror._step()
         sent.append(len(motors_sent(mirror._gamepad)))
@@ -131,11 +131,11 @@ def test_the_gamepad_gets_at_most_one_report_in_each_interval(mirror, monkeypatc
 
 def test_a_device_with_a_number_that_real_devices_get_is_not_used(monkeypatch, tmp_path):
     minors = iter([3, 32])
-    monkeypatch.setattr(_device, "_HIDRAW", tmp_path)
-    monkeypatch.setattr(_device, "_occupy_low_numbers", lambda *_: None)
-    monkeypatch.setattr(_device, "_create", lambda *_: os.open(os.devnull, os.O_RDONLY))
-    monkeypatch.setattr(_device, "_wait_for_node", lambda _: HidrawState(minor=next(minors)))
-    fd, state = _device.create("test", ADDRESS, PAD)
+    monkeypatch.setattr(device_module, "_HIDRAW", tmp_path)
+    monkeypatch.setattr(device_module, "_occupy_low_numbers", lambda *_: None)
+    monkeypatch.setattr(device_module, "_create", lambda *_: os.open(os.devnull, os.O_RDONLY))
+    monkeypatch.setattr(device_module, "_wait_for_node", lambda _: HidrawState(minor=next(minors)))
+    fd, state = device_module.create("test", ADDRESS, PAD)
     os.close(fd)
     assert state.minor == 32
 
@@ -149,9 +149,9 @@ def test_a_device_that_took_the_number_of_the_gamepad_is_not_kept(monkeypatch, t
         return 77
 
     fake_os = Mock(open=open_after_the_gamepad_has_left, O_RDWR=0, O_NONBLOCK=0, O_CLOEXEC=0)
-    monkeypatch.setattr(_gamepad, "os", fake_os)
+    monkeypatch.setattr(gamepad_module, "os", fake_os)
     with pytest.raises(FileNotFoundError, match="has disconnected"):
-        _gamepad.Gamepad(DUALSENSE, SimpleNamespace(name="0005:1", sysfs_path=str(tmp_path)))
+        gamepad_module.Gamepad(DUALSENSE, SimpleNamespace(name="0005:1", sysfs_path=str(tmp_path)))
     fake_os.close.assert_called_once_with(77)
 
 
@@ -164,7 +164,7 @@ def devices(monkeypatch):
         state = HidrawState("/dev/hidraw32", 240, 32, f"device {next(names)}")
         return os.open(os.devnull, os.O_RDWR), state
 
-    monkeypatch.setattr(_device, "create", create)
+    monkeypatch.setattr(device_module, "create", create)
     monkeypatch.setattr(hidraw, "HidrawMirror", Mock())
     monkeypatch.setattr(hidraw, "has_hidraw", lambda _: True)
     monkeypatch.setattr(hidraw, "KernelLog", lambda *_: Mock(fd=os.open(os.devnull, os.O_RDONLY)))

@@ -9,10 +9,10 @@ import sys
 PROGRAM = """
 import ctypes
 from pathlib import Path
-from uinputrelay._handover import _privileges
-_privileges.raise_file_limit()
+from uinputrelay._handover import privileges
+privileges.raise_file_limit()
 status, limits = Path("/proc/self/status"), Path("/proc/self/limits")
-_privileges.drop()
+privileges.drop()
 print(ctypes.CDLL(None).prctl(3, 0, 0, 0, 0))  # PR_GET_DUMPABLE
 print(status.read_text(), limits.read_text(), sep="\\n")
 """

@@ -98,7 +98,7 @@ class Capabilities:
         x: Axis | None = None,
         y: Axis | None = None,
     ) -> None:
-        """Store the capabilities, without the bits beyond udev's arrays (``bitmap.WIDTHS``).
+        """Store the capabilities, without the bits beyond udev's arrays (``_bitmap.WIDTHS``).
 
         udev ignores those bits too. Raises ValueError for an axis with a number that does not fit
         into 32 bits.

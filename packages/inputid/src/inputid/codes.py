@@ -5,11 +5,11 @@ numbers are part of the kernel's stable interface, so they are written down here
 read from headers that may not be installed. Left out are limits and counts (KEY_MAX, KEY_CNT) and
 names of event values (SND_PROFILE_*, FF_STATUS_*).
 
-``names`` derives its tables from the constants of this module: add a new code here and nowhere
-else.
 """
 
 from __future__ import annotations
+
+# `_names` derives its tables from these constants, so add a new code here and nowhere else.
 
 # Bus types (linux/input.h), only the one that the rules use
 BUS_I2C = 0x18

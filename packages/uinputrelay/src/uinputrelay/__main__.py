@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 
-# Defined here to avoid importing `typing`, which costs memory (see handover._store.Kept).
+# Defined here to avoid importing `typing`, which costs memory (see _handover.store.Kept).
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from ._handover.store import DescriptorStore

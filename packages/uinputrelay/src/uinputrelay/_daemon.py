@@ -3,7 +3,7 @@
 Only the owner of the socket and the user of the relay can connect; the kernel reports the user of
 each peer. The peer that has sent the newest valid desired state is the client. The previous client
 gets an error and is disconnected. When a client disconnects, its desired state stays in effect.
-A peer that hangs is disconnected (see ``protocol``).
+A peer that hangs is disconnected (see ``_protocol``).
 """
 
 from __future__ import annotations

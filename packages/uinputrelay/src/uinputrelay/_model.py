@@ -74,7 +74,7 @@ class DesiredPeripheral:
       mirrors too, but are not read until they are listed.
     * ``axes`` maps ABS_* codes to settings.
     * ``awake`` is True while the device is connected, False while it sleeps, and None if neither is
-      certain. Its return from a sleep causes one wake press (see ``engine._wakepress``), unless
+      certain. Its return from a sleep causes one wake press (see ``_engine.wakepress``), unless
       ``wake_press`` is False.
     * With ``exclusive``, no other program on the host receives events of the input nodes, even
       while no event is forwarded.
@@ -149,7 +149,7 @@ class DesiredState:
 
     Each of the ``player_groups`` lists the addresses of gamepads, from player 1, whose reserved
     mirrors only one program reads. A gamepad that is switched on feeds the mirror of the first free
-    player of its group (see ``engine._seating``).
+    player of its group (see ``_engine.seating``).
     """
 
     peripherals: tuple[DesiredPeripheral, ...] = ()

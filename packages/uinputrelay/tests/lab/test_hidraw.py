@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 from kubectl_bluetooth.commands.test.probe import is_measured
 from uinputrelay import Client, DesiredNode, DesiredPeripheral, DesiredState, ReservedNumber
-from uinputrelay._hidraw import device as _device
+from uinputrelay._hidraw import device as device_module
 from uinputrelay._hidraw import kernellog, mirror
 from uinputrelay._inputs.ownership import select_by_address
 
@@ -387,7 +387,7 @@ def hidraw_numbers():
 def test_a_real_device_that_appears_during_the_creation_is_not_taken_for_the_mirror(
     bench, peripheral, emulate, monkeypatch
 ):
-    occupy = _device._occupy_low_numbers
+    occupy = device_module._occupy_low_numbers
 
     def occupy_and_connect(*arguments):
         occupy(*arguments)
@@ -396,7 +396,7 @@ def test_a_real_device_that_appears_during_the_creation_is_not_taken_for_the_mir
         wait_until(lambda: 32 in hidraw_numbers(), "the keyboard")
 
     before = hidraw_numbers()
-    monkeypatch.setattr(_device, "_occupy_low_numbers", occupy_and_connect)
+    monkeypatch.setattr(device_module, "_occupy_low_numbers", occupy_and_connect)
     state = bench.apply(peripheral).peripherals[0].hidraw
     assert (state.path, state.minor) == ("/dev/hidraw33", 33)
     assert Path("/sys/class/hidraw/hidraw33/device").resolve().name == state.device

@@ -1,4 +1,4 @@
-"""Create mirrors and placeholders with the minor numbers that ``mirrors._numbers`` has planned.
+"""Create mirrors and placeholders with the minor numbers that ``_mirrors.numbers`` has planned.
 
 A placeholder is an empty input device that occupies a reserved number while the mirror for that
 number does not exist. If another program creates an input device at the same time, the kernel may
@@ -10,8 +10,8 @@ from __future__ import annotations
 import logging
 from collections.abc import Mapping, Sequence
 
-from .._mirrors import joysticks as _joysticks
 from .._mirrors import numbers
+from .._mirrors.joysticks import MINORS, JoystickPlaceholders
 from .._mirrors.keyboard import create_mirror
 from .._mirrors.spec import PLACEHOLDER, mirror_spec
 from .._mirrors.uinput import Mirror
@@ -40,9 +40,7 @@ class MirrorFactory:
             device.minor: device for device in restored if device.joystick is None
         }
         with_axis = (device for device in restored if device.joystick is not None)
-        self._joysticks = _joysticks.JoystickPlaceholders(
-            prefix, uinput, with_axis, kept.keep_placeholder
-        )
+        self._joysticks = JoystickPlaceholders(prefix, uinput, with_axis, kept.keep_placeholder)
         self._error = ""
 
     @property
@@ -65,9 +63,7 @@ class MirrorFactory:
         # Joystick nodes with high minors share their numbers with event nodes. No mirror has an
         # empty fingerprint, so no mirror gets such a number for its event node.
         shared = (
-            number._replace(fingerprint="")
-            for number in joysticks
-            if number.minor not in _joysticks.MINORS
+            number._replace(fingerprint="") for number in joysticks if number.minor not in MINORS
         )
         reserved = (*reserved, *shared)
         try:

@@ -2,7 +2,7 @@
 
 A device belongs to one user. It is destroyed when its reservation ends, and the gamepad is reset.
 No device is created while a reserved number is free, as it is after all relay processes have died.
-A real device that appeared during the creation could get that number (see ``_hidraw._device``).
+A real device that appeared during the creation could get that number (see ``_hidraw.device``).
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from .. import _formats
 from .._feedback.leds import folder_of, repaint
 from .._handover.memory_file import memory_file
 from .._handover.store import DescriptorStore
-from .._hidraw import device as _device
+from .._hidraw import device
 from .._hidraw.gamepad import Gamepad
 from .._hidraw.kernellog import KernelLog
 from .._hidraw.mirror import HidrawMirror
@@ -146,7 +146,7 @@ class HidrawDevices:
         if self._kernel_log.fd is None:
             return "the relay cannot read /dev/kmsg, so it could not notice a flood of the log"
         try:
-            fd, state = _device.create(self._prefix, address, node.snapshot)
+            fd, state = device.create(self._prefix, address, node.snapshot)
         except OSError as error:
             return f"cannot create the hidraw device: {error}"
         record = {**asdict(state), "product": node.snapshot.product, **_formats.MARKER}
@@ -167,7 +167,7 @@ class HidrawDevices:
         except (ValueError, KeyError) as error:
             _log.warning("%s: cannot continue with the hidraw device: %s", address, error)
             self._forget(address)
-            _device.destroy(fd)
+            device.destroy(fd)
             os.close(fd)
 
     def _serve(self, address: str, fd: int, state: HidrawState, product: int) -> None:
@@ -203,8 +203,8 @@ class HidrawDevices:
 
     def _check_log(self) -> None:
         addresses = {served.state.device: address for address, served in self._served.items()}
-        if device := self._kernel_log.flooding(addresses):
-            address = addresses[device]
+        if flooding := self._kernel_log.flooding(addresses):
+            address = addresses[flooding]
             state = self._served[address].state
             with suppress(OSError):
                 self._withdrawn[address, state.minor] = os.open(state.path, os.O_RDONLY)
@@ -215,7 +215,7 @@ class HidrawDevices:
 
     def _destroy(self, address: str) -> None:
         served = self._served.pop(address)
-        served.mirror.stop(before=partial(_device.destroy, served.fd))
+        served.mirror.stop(before=partial(device.destroy, served.fd))
         os.close(served.fd)
         os.close(served.memory)
         self._forget(address)

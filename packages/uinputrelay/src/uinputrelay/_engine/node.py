@@ -60,10 +60,10 @@ class MirroredNode:
     * ``awaits_release`` means that the input node cannot be grabbed yet, because a key is pressed.
     * ``inputs`` stores the open input node for a later relay.
     * ``part_of`` is set for a second mirror, which gets the keyboard keys of another node (see
-      ``mirrors._split``) and has no input node. It is the id of the node that forwards to it.
+      ``_mirrors.split``) and has no input node. It is the id of the node that forwards to it.
     * ``rumble`` answers the force feedback requests of the mirror, if it has force feedback.
     * ``seat`` is the node whose mirror gets the events: this node, or another of its group of
-      players (see ``_players``).
+      players (see ``players.py``).
     """
 
     def __init__(

@@ -1,9 +1,9 @@
 """Decide which mirrors exist, which input node belongs to each, and what is forwarded.
 
 ``plan`` is a pure function of the desired state, the nodes that the engine has, and the input nodes
-that it has found. ``_reconcile`` observes these and executes the result. A node is "listed" if the
+that it has found. ``reconcile.py`` observes these and executes the result. A node is "listed" if the
 desired state contains its snapshot. A "second mirror" gets the keyboard keys of a node that is more
-than a keyboard (see ``mirrors._split``).
+than a keyboard (see ``_mirrors.split``).
 """
 
 from __future__ import annotations

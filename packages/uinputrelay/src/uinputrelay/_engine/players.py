@@ -1,4 +1,4 @@
-"""Let each gamepad of a group feed the mirror that ``_seating`` has chosen for it.
+"""Let each gamepad of a group feed the mirror that ``seating.py`` has chosen for it.
 
 A mirror keeps its number, its reservation and its record. Only the gamepad that feeds it changes.
 """

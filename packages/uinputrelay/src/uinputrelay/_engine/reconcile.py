@@ -1,4 +1,4 @@
-"""The engine: observes the input nodes, and executes what ``_plan`` decides.
+"""The engine: observes the input nodes, and executes what ``plan.py`` decides.
 
 One thread runs the event loop. It reconciles whenever the desired state or the input nodes have
 changed. Other threads forward the events, and are only interrupted if their own node changes.
@@ -65,7 +65,7 @@ class Engine:
     * ``select`` decides which input nodes belong to a peripheral, by default from the addresses of
       HID devices.
     * ``hid_record`` is a file that stores these addresses over a restart of the process (see
-      ``inputs._addresses``).
+      ``_inputs.addresses``).
     * With ``mirror_unlisted``, input nodes that the desired state does not list are mirrored too.
     * ``on_change`` is called from the engine's thread with the whole observed state whenever
       anything but a counter has changed.

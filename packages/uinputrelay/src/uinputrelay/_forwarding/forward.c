@@ -1,5 +1,5 @@
 /*
- * Copy whole frames from an input node to its mirror. `_thread.py` calls this.
+ * Copy whole frames from an input node to its mirror. `thread.py` calls this.
  *
  * For nearly every frame there is nothing to decide, and running the Python interpreter takes longer
  * than the copy. This function returns as soon as there is something to decide.
@@ -20,7 +20,7 @@ struct dead_zone {
 	long long low, high, centre;
 };
 
-/* The events that a person has caused. `_use.py` explains this, and has the same rule. */
+/* The events that a person has caused. `use.py` explains this, and has the same rule. */
 struct uses {
 	unsigned long long count;
 	struct {
@@ -28,7 +28,7 @@ struct uses {
 	} axes[ABS_CNT];
 };
 
-/* `_translation.py` explains these two, and has the same formula. */
+/* `translation.py` explains these two, and has the same formula. */
 struct control {
 	long long type, code, low, high;
 };

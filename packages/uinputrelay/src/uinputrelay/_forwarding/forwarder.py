@@ -1,6 +1,6 @@
 """Forward events from one input node to its mirror, as the unchanged bytes that the kernel returns.
 
-Usually forward.c copies whole frames to the mirror (see ``_thread``). A forwarder handles
+Usually forward.c copies whole frames to the mirror (see ``thread.py``). A forwarder handles
 everything else: lost events (SYN_DROPPED), and a frame that does not fit into the batch of 64
 events. Events are changed only for a dead zone, and for the mirror of another model of gamepad.
 

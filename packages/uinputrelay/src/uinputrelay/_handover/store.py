@@ -2,7 +2,7 @@
 
 A uinput device exists as long as any process has its descriptor, and the descriptor of an input
 node keeps its event mask and its queued events. So the parent process of the relay keeps a
-duplicate of each (see ``_supervisor``). A restarted relay continues with them, and so does the
+duplicate of each (see ``supervisor.py``). A restarted relay continues with them, and so does the
 relay of another container. Programs that read a mirror do not notice either.
 
 Each packet on the SOCK_SEQPACKET sockets between these processes contains a name, NUL and a record,

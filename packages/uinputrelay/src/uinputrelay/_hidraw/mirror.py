@@ -1,6 +1,6 @@
 """The thread that connects one filtered hidraw device with its gamepad.
 
-It copies the gamepad's input reports to the device, and sets the effects that ``_requests`` has
+It copies the gamepad's input reports to the device, and sets the effects that ``requests.py`` has
 collected on the gamepad. ``filter`` decides about the content.
 """
 

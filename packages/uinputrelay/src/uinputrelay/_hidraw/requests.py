@@ -2,7 +2,7 @@
 
 A program that waits for an answer holds a lock that every other hidraw device of the host needs
 (drivers/hid/hidraw.c, minors_rwsem). So this thread never uses a hidraw device and never waits for
-another thread. It only changes the effects, which ``_mirror`` sets on the gamepad.
+another thread. It only changes the effects, which ``mirror.py`` sets on the gamepad.
 """
 
 from __future__ import annotations

@@ -7,7 +7,7 @@ One device at a time is mirrored as a peripheral:
   Otherwise the device that connected first is chosen. Others of the same model are mirrored with
   it, because an LE device has one HID device for each of its HID services (BlueZ
   ``profiles/input/hog-lib.c``). The rest wait until it disconnects.
-* A HID device whose address is unconfirmed waits until it reconnects (see ``_addresses``).
+* A HID device whose address is unconfirmed waits until it reconnects (see ``addresses.py``).
 
 An input node without a HID device belongs to no peripheral, because nothing proves its address.
 """

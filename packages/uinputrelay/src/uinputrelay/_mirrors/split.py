@@ -1,6 +1,6 @@
 """Decide which nodes need two mirrors: one for the keyboard keys, and one for everything else.
 
-Only a HID mirror hides keyboard keys from the console of the host (see ``_keyboard``). But a HID
+Only a HID mirror hides keyboard keys from the console of the host (see ``keyboard.py``). But a HID
 mirror supports few axes and no properties, and has a virtual bus, with which SDL does not recognise
 a gamepad. So a node that is more than a keyboard, such as a gamepad with letter keys, gets two
 mirrors. The first is a uinput device without the keyboard keys. The "second mirror" is a HID

@@ -43,7 +43,7 @@ def texts(array):
 
 def own(content):
     try:
-        return keyfile.parse(content)
+        return keyfile.parse_key_file(content)
     except keyfile.KeyFileError:
         return None
 
@@ -64,4 +64,4 @@ def test_any_text_gives_the_values_of_glib_or_both_refuse_it(glib, text, start):
 def test_any_bytes_give_sections_or_an_error_that_quotes_nothing(content):
     if own(content) is None:
         with pytest.raises(keyfile.KeyFileError, match=r"^not a key file \(line \d+\)$"):
-            keyfile.parse(content)
+            keyfile.parse_key_file(content)

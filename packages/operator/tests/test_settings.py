@@ -9,7 +9,7 @@ from bluetooth_operator.plan.radios.adapters import adapters
 from bluetooth_operator.settings import files
 from bluetooth_operator.settings.defaults import GAMEPAD, content, timing
 from bluetooth_operator.settings.validation import Settings, check
-from bluezclient.storage._keyfile import parse
+from bluezclient.storage._keyfile import parse_key_file
 
 
 def written(settings):
@@ -17,7 +17,7 @@ def written(settings):
     return {
         f"{file} {group} {key}={value}"
         for file in ("main.conf", "input.conf")
-        for group, values in parse(content(file, settings).encode()).items()
+        for group, values in parse_key_file(content(file, settings).encode()).items()
         for key, value in values.items()
     }
 
@@ -121,7 +121,7 @@ INTERVALS = {
 def test_an_interval_of_the_user_wins_and_no_minimum_is_above_its_maximum(chosen, expected):
     ends = dict(zip(("MinConnectionInterval", "MaxConnectionInterval"), chosen, strict=True))
     settings = check({"main.conf": "\n".join(f"{k}={v}" for k, v in ends.items() if v).encode()})
-    group = parse(content("main.conf", settings).encode()).get("LE", {})
+    group = parse_key_file(content("main.conf", settings).encode()).get("LE", {})
     others = tuple(int(group[end]) for end in ends if end in group)
     assert (timing(settings, GAMEPAD)[:2], others) == expected
     assert len(settings.problems) == (0 if others else 2)
@@ -135,7 +135,7 @@ def test_a_pod_keeps_the_settings_of_its_start_when_the_privacy_changes(tmp_path
     files.begin(tmp_path, volume)
     (volume / "main.conf").write_text("KeySize=7\nnonsense")
     files.write(tmp_path, "device")
-    found = parse((tmp_path / "settings/main.conf").read_bytes())
+    found = parse_key_file((tmp_path / "settings/main.conf").read_bytes())
     assert (found["GATT"], found["General"]["Privacy"]) == ({"KeySize": "16"}, "device")
     assert files.read(tmp_path).problems == ()
 
@@ -144,7 +144,7 @@ def test_the_manifests_of_0_2_0_get_their_settings_through_the_sidecar(tmp_path)
     (tmp_path / "settings/sidecar").mkdir(parents=True)
     (tmp_path / "settings/sidecar/main.conf").write_text("KeySize=16\nAlwaysPairable=true")
     files.begin(tmp_path, tmp_path / "not-mounted")
-    found = parse((tmp_path / "settings/main.conf").read_bytes())
+    found = parse_key_file((tmp_path / "settings/main.conf").read_bytes())
     assert (found["GATT"], "AlwaysPairable" in found["General"]) == ({"KeySize": "16"}, False)
 
 

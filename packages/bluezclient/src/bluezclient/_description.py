@@ -53,12 +53,12 @@ class DeviceDescription:
         all fields are unknown.
         """
         try:
-            sections = keyfile.parse(info)
+            sections = keyfile.parse_key_file(info)
         except keyfile.KeyFileError:
             return cls()
         general = sections.get("General", {})
-        class_of_device = keyfile.number(general.get("Class"))
-        appearance = keyfile.number(general.get("Appearance"))
+        class_of_device = keyfile.parse_number(general.get("Class"))
+        appearance = keyfile.parse_number(general.get("Appearance"))
         return cls(
             name=readable(keyfile.text(general.get("Alias") or general.get("Name") or "")) or None,
             class_of_device=class_of_device,
@@ -75,7 +75,8 @@ def _modalias(device_id: Mapping[str, str]) -> str | None:
     """Return the PnP id in the format of `Device1.Modalias` (BlueZ `bt_modalias`)."""
     source = {"1": "bluetooth", "2": "usb"}.get(device_id.get("Source", ""))
     vendor, product, version = (
-        keyfile.number(device_id.get(key), base=10) for key in ("Vendor", "Product", "Version")
+        keyfile.parse_number(device_id.get(key), base=10)
+        for key in ("Vendor", "Product", "Version")
     )
     if source is None or vendor is None or product is None or version is None:
         return None

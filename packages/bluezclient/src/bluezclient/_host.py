@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from bluezclient.storage._keyfile import KeyFileError, parse
+from bluezclient.storage._keyfile import KeyFileError, parse_key_file
 
 UHID = Path("/dev/uhid")
 INPUT_CONF = Path("/etc/bluetooth/input.conf")
@@ -58,7 +58,7 @@ def _uhid(path: Path) -> Iterator[HostProblem]:
 
 def _input_conf(path: Path, bluez_version: tuple[int, int]) -> Iterator[HostProblem]:
     try:
-        general = parse(path.read_bytes()).get("General", {})
+        general = parse_key_file(path.read_bytes()).get("General", {})
     except FileNotFoundError:
         general = {}
     except (OSError, KeyFileError) as error:

@@ -31,7 +31,7 @@ class Discovery:
         self._transport = transport
         self._more_filters: dict[str, Variant] = {}
 
-    def _report_each_signal_change(self) -> None:
+    def report_each_signal_change(self) -> None:
         """Add a path loss filter, so that bluetoothd reports every change of a device's RSSI.
 
         Without that filter, BlueZ after 5.87 reports only changes of 8 dB or more (BlueZ commit

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from bluezclient._address import Address
 from bluezclient.storage import read_bond
-from bluezclient.storage._keyfile import parse
+from bluezclient.storage._keyfile import parse_key_file
 
 _RESOLVABLE = 0b01  # the first two bits of the address
 _KEY_SIZE = 16  # bytes
@@ -28,7 +28,7 @@ def identity_key(root: Path | None, adapter: Address, device: Address) -> bytes 
     """
     with suppress(OSError, LookupError, ValueError):
         if root is not None and (bond := read_bond(root, adapter, device)) is not None:
-            key = bytes.fromhex(parse(bond.files["info"])["IdentityResolvingKey"]["Key"])
+            key = bytes.fromhex(parse_key_file(bond.files["info"])["IdentityResolvingKey"]["Key"])
             return key[::-1] if len(key) == _KEY_SIZE else None  # the file has the last byte first
     return None
 

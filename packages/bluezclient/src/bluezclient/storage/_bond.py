@@ -23,7 +23,7 @@ from types import MappingProxyType
 
 from bluezclient._address import Address, AddressError
 from bluezclient.classify import is_input_device
-from bluezclient.storage._keyfile import KeyFileError, Sections, items, number, parse
+from bluezclient.storage._keyfile import KeyFileError, Sections, items, parse_key_file, parse_number
 from bluezclient.storage._old_groups import with_new_names
 
 INFO = "info"
@@ -92,7 +92,7 @@ class Bond:
 
     def _sections(self, name: str) -> Sections:
         try:
-            return parse(self.files.get(name, b""))
+            return parse_key_file(self.files.get(name, b""))
         except KeyFileError:
             return {}
 
@@ -124,7 +124,9 @@ def _missing(info: Sections, cache: Sections) -> Iterator[str]:
         yield "SupportedTechnologies"
     if "LE" in technologies and "AddressType" not in general:
         yield "AddressType"
-    is_input = is_input_device(number(general.get("Class")), number(general.get("Appearance")))
+    is_input = is_input_device(
+        parse_number(general.get("Class")), parse_number(general.get("Appearance"))
+    )
     if is_input and not services:
         yield "Services"
     by_cable = cable_paired(info)

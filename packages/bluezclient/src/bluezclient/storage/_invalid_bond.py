@@ -20,7 +20,7 @@ from bluezclient.storage._bond import (
     cable_paired,
     usable_keys,
 )
-from bluezclient.storage._keyfile import KeyFileError, Sections, parse
+from bluezclient.storage._keyfile import KeyFileError, Sections, parse_key_file
 from bluezclient.storage._old_groups import with_new_names
 
 _FILE_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_-]{0,63}")
@@ -63,7 +63,7 @@ def _reasons(bond: Bond, adapter: Address) -> Iterator[str]:
 
 def _defects(bond: Bond) -> Iterator[str]:
     try:
-        info = with_new_names(parse(bond.files.get(INFO, b"")))
+        info = with_new_names(parse_key_file(bond.files.get(INFO, b"")))
     except KeyFileError as error:
         yield f"info is {error}"
         return

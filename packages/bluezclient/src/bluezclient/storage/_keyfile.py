@@ -20,7 +20,7 @@ class KeyFileError(ValueError):
     """The bytes are not a key file."""
 
 
-def parse(content: bytes) -> Sections:
+def parse_key_file(content: bytes) -> Sections:
     """Return the sections of a key file.
 
     Raises `KeyFileError`, whose text does not quote the content.
@@ -67,7 +67,7 @@ def text(value: str) -> str:
     return re.sub(r"\\[stnr\\]", lambda escape: _ESCAPES[escape[0]], value)
 
 
-def number(value: str | None, base: int = 16) -> int | None:
+def parse_number(value: str | None, base: int = 16) -> int | None:
     """Return an integer value, or None if it is missing or malformed."""
     try:
         return None if value is None else int(value, base)

@@ -10,7 +10,7 @@ import hashlib
 from collections.abc import Mapping
 
 from bluezclient.storage._bond import CACHE, INFO, Bond
-from bluezclient.storage._keyfile import KeyFileError, parse, with_lost_sections
+from bluezclient.storage._keyfile import KeyFileError, parse_key_file, with_lost_sections
 from bluezclient.storage._old_groups import with_new_names
 
 
@@ -64,7 +64,7 @@ def same_keys(a: Bond, b: Bond) -> bool:
 def _keys(bond: Bond) -> dict[str, str]:
     """Return the keys in `info` by group, or {} if it cannot be parsed."""
     try:
-        info = with_new_names(parse(bond.files.get(INFO, b"")))
+        info = with_new_names(parse_key_file(bond.files.get(INFO, b"")))
     except KeyFileError:
         return {}
     return {name: group["Key"] for name, group in info.items() if "Key" in group}

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
 from bluezclient import readable
-from bluezclient.storage._keyfile import parse
+from bluezclient.storage._keyfile import parse_key_file
 
 from .known_keys import INPUT, KEYS, MAIN, Key
 
@@ -109,7 +109,7 @@ def _setting(file: str, group: str, line: str) -> tuple[Key, str]:
     Raises ValueError with a message for the user if the line is invalid or not allowed.
     """
     try:
-        ((name, written),) = parse(b"[_]\n" + line.encode())["_"].items()
+        ((name, written),) = parse_key_file(b"[_]\n" + line.encode())["_"].items()
     except ValueError:
         raise ValueError("Write KEY=VALUE or [GROUP].") from None
     key = _key(file, group, name)

@@ -21,11 +21,11 @@ def _own_timing(info: bytes) -> Timing | None:
     A missing entry counts as 0, as in BlueZ's src/adapter.c, get_conn_param.
     """
     try:
-        group = keyfile.parse(info)["ConnectionParameters"]
+        group = keyfile.parse_key_file(info)["ConnectionParameters"]
     except (keyfile.KeyFileError, KeyError):
         return None
     keys = ("MinInterval", "MaxInterval", "Latency", "Timeout")
-    found = Timing(*(keyfile.number(group.get(key), 10) or 0 for key in keys))
+    found = Timing(*(keyfile.parse_number(group.get(key), 10) or 0 for key in keys))
     return found if found.shortest and all(0 <= value <= _LARGEST for value in found) else None
 
 

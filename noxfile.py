@@ -435,9 +435,10 @@ def workflows(session: nox.Session) -> None:
 
 @nox.session(venv_backend="none", default=False)
 def reference(session: nox.Session) -> None:
-    """Generate docs/reference and schemas/ from the CRDs, and docs/reference/controllers.md."""
+    """Generate docs/reference and schemas/ from the CRDs, and the other generated pages."""
     run(session, "python", "-m", "tools.reference")
     run(session, "python", "-m", "tools.schemas")
+    run(session, "python", "-m", "tools.bluez_properties")
     run(session, "python", "-m", "harness.bluetooth.controllers.page")
 
 

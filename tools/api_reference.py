@@ -23,12 +23,10 @@ def public_names(path: str) -> Iterator[str]:
 
 def _names(path: str, value: Any) -> Iterator[str]:
     name = path.rpartition(".")[2]
-    own_module = getattr(value, "__module__", "") or ""
     is_alias = inspect.isclass(value) and value.__name__ != name
-    # The reference lists a function that is named like its module, or another name of a class,
-    # only under the path of its definition.
-    if is_alias or (inspect.isfunction(value) and own_module.endswith(f".{name}")):
-        path = f"{own_module}.{value.__name__}"
+    # The reference lists another name of a class only under the path of its definition.
+    if is_alias:
+        path = f"{value.__module__}.{value.__name__}"
     yield path
     if inspect.ismodule(value):
         for name in getattr(value, "__all__", ()):
@@ -42,11 +40,10 @@ def _names(path: str, value: Any) -> Iterator[str]:
 
 
 def _is_method(name: str, member: object) -> bool:
-    """An old name that only leads to the present one is defined in `_deprecated`."""
     function = getattr(member, "fget", None) or getattr(member, "__func__", member)
     if name.startswith("_") or not inspect.isfunction(function):
         return False
-    return function.__name__ == name and "_deprecated" not in function.__code__.co_filename
+    return function.__name__ == name
 
 
 def missing(page: str, html: str) -> list[str]:

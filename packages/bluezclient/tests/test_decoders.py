@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import dataclasses
 import struct
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -46,7 +45,6 @@ from bluezclient._properties import (
     DEVICE,
     DEVICE_PROPERTIES,
     INPUT_PROPERTIES,
-    as_markdown,
 )
 from hypothesis import given
 from hypothesis import strategies as st
@@ -483,11 +481,6 @@ def test_every_property_has_a_field(kind: type[Any], tables: tuple[tuple[Any, ..
     for name, prop in properties.items():
         if prop.optional:
             assert fields[name].default is None
-
-
-def test_properties_md_is_up_to_date() -> None:
-    page = Path(__file__).parents[1] / "PROPERTIES.md"
-    assert page.read_text() == as_markdown()
 
 
 VALUES = st.recursive(

@@ -9,7 +9,7 @@ from bluetooth_operator.plan.radios.adapters import adapters
 from bluetooth_operator.settings import files
 from bluetooth_operator.settings.defaults import GAMEPAD, content, timing
 from bluetooth_operator.settings.validation import Settings, check
-from bluezclient.storage._keyfile import parse_key_file
+from bluezclient.storage import parse_key_file
 
 
 def written(settings):

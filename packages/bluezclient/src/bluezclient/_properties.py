@@ -116,38 +116,3 @@ TABLES: dict[str, tuple[Prop, ...]] = {
     BATTERY: BATTERY_PROPERTIES,
     INPUT: INPUT_PROPERTIES,
 }
-
-
-def as_markdown() -> str:
-    """Return the text of PROPERTIES.md."""
-    lines = [
-        "# Properties",
-        "",
-        "This page lists the D-Bus properties of bluetoothd, and the field of `Adapter`, `Device`",
-        "or `Battery` that contains the value of each. The type is the D-Bus signature. Properties",
-        "that bluezclient does not know are in the field `extra`.",
-        "",
-        "`bluezclient._properties.as_markdown()` generates this page.",
-        "",
-    ]
-    for interface, table in TABLES.items():
-        lines += [
-            f"## {interface}",
-            "",
-            "| Property | Type | Field | Meaning |",
-            "|---|---|---|---|",
-        ]
-        lines += [_row(prop) for prop in table]
-        lines.append("")
-    return "\n".join(lines)
-
-
-def _row(prop: Prop) -> str:
-    marks = [
-        "can be absent" if prop.optional else "",
-        "writable" if prop.writable else "",
-        f"since {prop.since}" if prop.since else "",
-    ]
-    notes = ", ".join(mark for mark in marks if mark)
-    meaning = f"{prop.doc} ({notes})" if notes else prop.doc
-    return f"| {prop.name} | `{prop.signature}` | `{prop.field}` | {meaning} |"

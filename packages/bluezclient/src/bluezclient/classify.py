@@ -11,6 +11,18 @@ from dataclasses import dataclass
 
 from bluezclient._model import Device
 
+__all__ = [
+    "INPUT_KINDS",
+    "ClassOfDevice",
+    "appearance",
+    "class_of_device",
+    "icon",
+    "is_input_device",
+    "kind",
+    "profile_flags",
+    "sleeps_when_idle",
+]
+
 
 @dataclass(frozen=True, slots=True)
 class ClassOfDevice:

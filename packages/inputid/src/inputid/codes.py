@@ -823,3 +823,5 @@ FF_SAW_DOWN = 0x5C
 FF_CUSTOM = 0x5D
 FF_GAIN = 0x60
 FF_AUTOCENTER = 0x61
+
+__all__ = [name for name in dir() if name.isupper()]

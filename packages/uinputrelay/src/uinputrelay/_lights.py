@@ -16,6 +16,7 @@ from ._checks import InvalidValueError
 from ._snapshot import Snapshot
 
 PLAYERS = 4
+"""The highest player number that the lights of a gamepad can show."""
 PLAYER = "player"
 COLOR = "color"
 

@@ -25,8 +25,11 @@ from ._snapshot import Snapshot, read_axis_code, read_codes
 
 INPUT_MAJOR = 13
 MAX_PERIPHERALS = 256
-MAX_NODES = 32  # per peripheral
+"""The largest number of peripherals in a desired state."""
+MAX_NODES = 32
+"""The largest number of nodes of one peripheral."""
 MAX_RESERVED = 1024
+"""The largest number of reserved device numbers in a desired state."""
 MAX_ADDRESS = 64  # characters
 MAX_TEXT = 4096  # characters
 

@@ -13,7 +13,7 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from bluezclient._connection.bus import Connection, cancel
-from bluezclient._connection.reconnect import ReconnectingClient
+from bluezclient._connection.reconnect import ReconnectingClient, reread
 from bluezclient._errors import (
     AdapterMissing,
     AdapterUnpowered,
@@ -190,7 +190,7 @@ async def trust(bluez: ReconnectingClient, connection: Connection, path: str) ->
     # A device that was reset has a new object. bluetoothd has copied these two properties into it
     # from the old object, without a signal (src/device.c, device_merge_duplicate).
     for name in ("Trusted", "UUIDs"):
-        await bluez._reread(path, name)
+        await reread(bluez, path, name)
     state = await bluez.until(_trusted(path), bluez.call_deadline)
     return state.devices[path]
 

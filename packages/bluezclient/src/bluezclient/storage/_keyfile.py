@@ -68,7 +68,7 @@ def text(value: str) -> str:
 
 
 def parse_number(value: str | None, base: int = 16) -> int | None:
-    """Return an integer value, or None if it is missing or malformed."""
+    """Return the integer in a value of a key file, or None if it is missing or malformed."""
     try:
         return None if value is None else int(value, base)
     except ValueError:

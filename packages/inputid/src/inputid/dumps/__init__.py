@@ -13,7 +13,7 @@ from .._device import Device
 from . import _evemu, _evtest, _libinput, _proc
 from ._pasted import MAX_BYTES, DumpError, Line, decode, lines_of
 
-__all__ = ["MAX_BYTES", "DumpError", "decode", "read"]
+__all__ = ["MAX_BYTES", "Device", "DumpError", "decode", "read"]
 
 _FORMATS = "/proc/bus/input/devices, evtest, evemu-describe"
 _UDEVADM = re.compile(r"E: [A-Z_]+=|looking at device|P: /devices/")

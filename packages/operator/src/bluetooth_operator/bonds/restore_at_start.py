@@ -16,7 +16,7 @@ from typing import cast
 from bluezclient import Address, PermissionDenied
 from bluezclient.storage import Bond, has_bluetooth_sockets, kernel_adapters, restore
 from draplugin.kube import SECRETS, Api, ApiError, Invalid, NotFound, Object
-from uinputrelay._health import Health
+from uinputrelay import Health
 
 from .. import names
 from ..config import Config

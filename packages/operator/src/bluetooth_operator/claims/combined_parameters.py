@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
-from uinputrelay import Axis, Lights, ReservedNumber, largest
-from uinputrelay._model import MAX_RESERVED
+from uinputrelay import MAX_RESERVED, Axis, Lights, ReservedNumber, largest
 
 from .parameters import AXES, RUMBLE, Parameters
 from .prepared import PreparedController

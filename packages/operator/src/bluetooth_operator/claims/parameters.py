@@ -13,7 +13,7 @@ from typing import Final, Literal
 
 import inputid
 import uinputrelay
-from uinputrelay._lights import PLAYERS
+from uinputrelay import PLAYERS
 
 KIND: Final = "ControllerParameters"
 # struct input_absinfo holds fuzz and flat as signed 32-bit numbers.

@@ -12,7 +12,7 @@ from dataclasses import replace
 
 from draplugin import Allocation, Claim
 from draplugin.parameters import parameters_for
-from uinputrelay._lights import PLAYERS
+from uinputrelay import PLAYERS
 
 from ..names import MEDIA_SUFFIX
 from .parameters import JS0, PAIRED, SWITCHED_ON, Lights, Parameters

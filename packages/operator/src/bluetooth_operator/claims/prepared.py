@@ -21,8 +21,7 @@ from functools import lru_cache
 from bluezclient import Address, AddressError
 from draplugin import ClaimRef, Prepared, PreparedClaim
 from draplugin.parameters import ParameterError, decode
-from uinputrelay import HidrawState, NodeState
-from uinputrelay._lights import PLAYERS
+from uinputrelay import PLAYERS, HidrawState, NodeState
 
 from .. import names
 from ..kinds.formats import FORMAT, format_problem

@@ -9,8 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from bluezclient import Address
-from uinputrelay import NodeState, can_rumble
-from uinputrelay._lights import shown_by
+from uinputrelay import NodeState, can_rumble, shown_by
 
 from .delivery import joysticks
 from .hidraw import gets_hidraw

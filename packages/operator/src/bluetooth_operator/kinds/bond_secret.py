@@ -20,8 +20,7 @@ from typing import Any
 
 from bluezclient import Address
 from bluezclient.storage import Bond, reason_to_refuse
-from uinputrelay import InvalidValueError, Snapshot
-from uinputrelay._model import MAX_NODES
+from uinputrelay import MAX_NODES, InvalidValueError, Snapshot
 
 from .. import names
 from .formats import FORMAT, format_problem

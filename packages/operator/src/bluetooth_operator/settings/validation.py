@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
 from bluezclient import readable
-from bluezclient.storage._keyfile import parse_key_file
+from bluezclient.storage import parse_key_file
 
 from .known_keys import INPUT, KEYS, MAIN, Key
 

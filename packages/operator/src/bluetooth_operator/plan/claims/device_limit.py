@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bluezclient import Address
-from uinputrelay._model import MAX_PERIPHERALS
+from uinputrelay import MAX_PERIPHERALS
 
 from ...world import World, derived
 from ..controllers.controller import controllers

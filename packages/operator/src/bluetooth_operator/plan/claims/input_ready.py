@@ -6,8 +6,7 @@ from collections.abc import Sequence
 
 from bluezclient import Address, DeviceDescription, classify
 from inputid.codes import EV_ABS, EV_KEY, EV_REL, EV_SW
-from uinputrelay import NodeState
-from uinputrelay._model import MAX_PERIPHERALS
+from uinputrelay import MAX_PERIPHERALS, NodeState
 
 from ...kinds.conditions import Condition, condition
 from ...kinds.reasons import Reason

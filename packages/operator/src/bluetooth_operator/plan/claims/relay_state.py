@@ -9,8 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from uinputrelay import DesiredNode, DesiredPeripheral, DesiredState
-from uinputrelay._model import MAX_NODES, MAX_RESERVED
+from uinputrelay import MAX_NODES, MAX_RESERVED, DesiredNode, DesiredPeripheral, DesiredState
 
 from ...claims import combined_parameters
 from ...claims.inputs_filter import event_types

@@ -14,8 +14,7 @@ from collections.abc import Iterable, Sequence
 
 from bluezclient import Address, DeviceDescription, classify
 from draplugin import AttributeValue, Device, Taint, cut_string
-from uinputrelay import Snapshot, can_rumble, has_common_layout, has_hidraw
-from uinputrelay._lights import shown_by
+from uinputrelay import Snapshot, can_rumble, has_common_layout, has_hidraw, shown_by
 
 from ... import names
 from ...kinds.alias import as_typed

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bluezclient import Device, classify
-from bluezclient.storage import _keyfile as keyfile
+from bluezclient.storage import KeyFileError, parse_key_file, parse_number
 
 from ...claims.input_kind import ANNOUNCED_GAMEPADS
 from ...settings.defaults import GAMEPAD, Timing, timing
@@ -21,11 +21,11 @@ def _own_timing(info: bytes) -> Timing | None:
     A missing entry counts as 0, as in BlueZ's src/adapter.c, get_conn_param.
     """
     try:
-        group = keyfile.parse_key_file(info)["ConnectionParameters"]
-    except (keyfile.KeyFileError, KeyError):
+        group = parse_key_file(info)["ConnectionParameters"]
+    except (KeyFileError, KeyError):
         return None
     keys = ("MinInterval", "MaxInterval", "Latency", "Timeout")
-    found = Timing(*(keyfile.parse_number(group.get(key), 10) or 0 for key in keys))
+    found = Timing(*(parse_number(group.get(key), 10) or 0 for key in keys))
     return found if found.shortest and all(0 <= value <= _LARGEST for value in found) else None
 
 

@@ -8,8 +8,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable
 
-from uinputrelay import Snapshot
-from uinputrelay._model import MAX_NODES
+from uinputrelay import MAX_NODES, Snapshot
 
 from ...world import World
 from .controller import Controller

@@ -25,3 +25,13 @@ async def test_there_is_one_warning_and_no_fault(ask, monkeypatch, caplog):
     assert not await ask()
     assert "the host's network" in caplog.text
     assert (kernel_radios(), len(caplog.records)) == ({}, 1)
+
+
+def test_a_strict_caller_can_tell_a_refusal_from_a_kernel_without_bluetooth(monkeypatch, caplog):
+    _radios._warn_once.cache_clear()
+    errors = [OSError(errno.EAFNOSUPPORT, "not supported"), OSError(errno.EPERM, "not permitted")]
+    monkeypatch.setattr(_hci, "open_socket", Mock(side_effect=errors))
+    assert kernel_radios(strict=True) == {}
+    with pytest.raises(PermissionError):
+        kernel_radios(strict=True)
+    assert not caplog.records

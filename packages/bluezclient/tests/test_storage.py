@@ -9,6 +9,8 @@ from pathlib import Path
 
 import pytest
 from bluezclient import Address
+from bluezclient._hci import indexes_in
+from bluezclient.kernel._radios import parse_radio
 from bluezclient.storage import (
     AdapterFiles,
     Bond,
@@ -17,7 +19,6 @@ from bluezclient.storage import (
     read_bonds,
     restore,
 )
-from bluezclient.storage._kernel import KernelAdapter, parse_device_info, parse_device_list
 from bluezclient.storage._watch import BondSnapshot, BondWatcher, watch_bonds
 from hypothesis import given
 from hypothesis import strategies as st
@@ -546,7 +547,7 @@ async def test_a_bond_written_in_steps_like_bluetoothd_does_is_reported_once(
 
 def test_the_list_of_adapters_from_the_kernel() -> None:
     reply = struct.pack("=H2x", 2) + struct.pack("=H2xI", 0, 1) + struct.pack("=H2xI", 3, 0)
-    assert parse_device_list(reply + bytes(8 * 14)) == [0, 3]
+    assert indexes_in(reply + bytes(8 * 14)) == [0, 3]
 
 
 @pytest.mark.parametrize(
@@ -555,4 +556,5 @@ def test_the_list_of_adapters_from_the_kernel() -> None:
 )
 def test_a_zero_address_means_that_it_is_unknown(octets: str, address: Address | None) -> None:
     reply = struct.pack("=H8s", 1, b"hci1") + bytes.fromhex(octets) + bytes(112)
-    assert parse_device_info(reply) == KernelAdapter(1, address)
+    radio = parse_radio(reply)
+    assert (radio.index, radio.address) == (1, address)

@@ -31,7 +31,7 @@ from bluetooth_operator.doctor.radio_checks import (
     switch_controllers,
 )
 from bluezclient import Address, Availability, State
-from bluezclient.storage import KernelAdapter
+from bluezclient.kernel import KernelRadio
 from bluezclient.testing import FakeBluez
 from uinputrelay import Observed, PeripheralState
 from uinputrelay import _protocol as protocol
@@ -119,7 +119,7 @@ def test_the_files_of_a_node_show_what_is_wrong(
     assert_finds(check, facts, statuses, part)
 
 
-RADIO = KernelAdapter(0, Address("04:4A:69:66:92:27"))
+RADIO = KernelRadio(index=0, address=Address("04:4A:69:66:92:27"))
 
 
 def cluster(runtime: str = "containerd://2.2.9", minor: int = 37) -> dict[str, Any]:
@@ -131,9 +131,9 @@ def cluster(runtime: str = "containerd://2.2.9", minor: int = 37) -> dict[str, A
 ANSWERS: dict[str, tuple[dict[str, Any], Check, list[str], str]] = {
     "a radio": ({"radios": (RADIO,)}, radios, [OK], ""),
     "no radio": ({"radios": ()}, radios, [PROBLEM], "dmesg"),
-    "a radio without an address": ({"radios": (KernelAdapter(1, None),)}, radios, [PROBLEM], "--index 1"),
+    "a radio without an address": ({"radios": (KernelRadio(index=1, address=None),)}, radios, [PROBLEM], "--index 1"),
     "two radios with one address": ({"radios": (RADIO, replace(RADIO, index=1))}, radios, [PROBLEM, PROBLEM], "ls"),
-    "a radio with the address from its factory": ({"radios": (KernelAdapter(0, Address("AA:AA:AA:AA:AA:AA")),)}, radios, [PROBLEM], "public-addr"),
+    "a radio with the address from its factory": ({"radios": (KernelRadio(index=0, address=Address("AA:AA:AA:AA:AA:AA")),)}, radios, [PROBLEM], "public-addr"),
     "a radio that bluetoothd does not show": ({"radios": (RADIO,), "bluez": State(availability=Availability.AVAILABLE)}, radios, [PROBLEM], "public-addr"),
     "the radios are not visible": ({}, radios, [HIDDEN], ""),
     "the relay does not answer": ({}, checks.relay, [PROBLEM], "describe pods"),

@@ -20,7 +20,6 @@ from bluetooth_operator.settings.validation import check
 from bluezclient import Availability, State
 from bluezclient.kernel import Block, KernelRadio, RadioFaults
 from bluezclient.kernel._radios import CountedRadio
-from bluezclient.storage import KernelAdapter
 from uinputrelay import NodeState, Observed, PeripheralState, Snapshot
 
 from .conftest import PAD, RADIO
@@ -182,7 +181,7 @@ DOCTOR = {
 
 
 def doctor(radio, **facts):
-    known = {"radios": (KernelAdapter(0, radio.address),), "radio_states": {0: radio}}
+    known = {"radios": (KernelRadio(index=0, address=radio.address),), "radio_states": {0: radio}}
     (finding,) = radios(Facts(node="desk", **known, **facts))
     return finding
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from pathlib import Path
 from typing import Any
-from unittest.mock import AsyncMock, Mock
+from unittest.mock import AsyncMock
 
 import pytest
 from bluetooth_operator.__main__ import main
@@ -13,6 +13,7 @@ from bluetooth_operator.bonds import restore_at_start
 from bluetooth_operator.bonds.preexisting_bonds import found_bonds
 from bluetooth_operator.config import Config
 from bluezclient import Address
+from bluezclient.kernel import KernelRadio
 from draplugin.kube import Api, Invalid, Unavailable
 
 from .simulation.server import matches
@@ -146,9 +147,8 @@ def test_a_pod_gets_the_bonds_of_its_own_radios_only(
 ) -> None:
     api = SecretsApi(secret(build), secret(build, PAD))
     monkeypatch.setattr(Api, "connect", AsyncMock(return_value=api))
-    monkeypatch.setattr(
-        restore_at_start, "kernel_adapters", lambda: [Mock(address=a) for a in plugged_in]
-    )
+    radios = {i: KernelRadio(index=i, address=address) for i, address in enumerate(plugged_in)}
+    monkeypatch.setattr(restore_at_start, "kernel_radios", lambda strict: radios)
     asyncio.run(restore_at_start.restore_in_pod(Config(node=node, bluetooth=tmp_path)))
     assert {Address(path.parents[1].name) for path in tmp_path.rglob("info")} == expected
 

@@ -16,8 +16,15 @@ from bluetooth_operator.plan.radios.adapters import adapters
 from bluetooth_operator.plan.radios.restart_pending_condition import waiting_reset
 from bluetooth_operator.world import LeFaults
 from bluezclient import _hci
-from bluezclient.kernel import Block, _links, _probe, _radios, _watch, unresponsive_radios
-from bluezclient.storage import KernelAdapter
+from bluezclient.kernel import (
+    Block,
+    KernelRadio,
+    _links,
+    _probe,
+    _radios,
+    _watch,
+    unresponsive_radios,
+)
 
 from .conftest import PAD, RADIO, Build
 from .test_metrics import scraped
@@ -128,7 +135,7 @@ async def test_doctor_neither_probes_it_nor_reports_its_faults(monkeypatch, mark
     assert bool(await unresponsive_radios(marked)) is (status == "problem")
     facts = Facts(
         node="desk",
-        radios=(KernelAdapter(0, RADIO),),
+        radios=(KernelRadio(index=0, address=RADIO),),
         radio_states={0: UP},
         unresponsive={0},
         files=NodeFiles(blocks=(Block(radio="hci0", soft=True),)),

@@ -17,6 +17,8 @@ from contextlib import ExitStack
 
 COMMAND_COMPLETE = 0x0E
 COMMAND_STATUS = 0x0F
+# The errors of `open_socket` if the kernel has no Bluetooth for this process.
+NO_BLUETOOTH = (errno.EAFNOSUPPORT, errno.EPROTONOSUPPORT)
 _EVENT = 4
 _AF_BLUETOOTH = 31
 _BTPROTO_HCI = 1

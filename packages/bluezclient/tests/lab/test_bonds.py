@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING
 
 import pytest
 from bluezclient import Adapter, Address, Client, Reason
-from bluezclient.storage import Bond, kernel_adapters, read_bond, restore, watch_bonds
+from bluezclient.kernel import kernel_radios
+from bluezclient.storage import Bond, read_bond, restore, watch_bonds
 
 from .conftest import STORAGE
 from .test_pairing import TIMEOUT, complete_bond, until_reason
@@ -47,7 +48,7 @@ async def test_a_restored_bond_works(
     bluetoothd.forget()
     assert read_bond(STORAGE, adapter.address, address) is None
 
-    assert [found.address for found in kernel_adapters()] == [adapter.address]
+    assert [found.address for found in kernel_radios().values()] == [adapter.address]
     report = restore(STORAGE, adapter.address, [bond])
     assert report.written == {address}
     assert not report.refused

@@ -23,7 +23,7 @@ from bluetooth_operator.config import Config
 from bluetooth_operator.observe.clock import Clock
 from bluezclient import Address, Client
 from bluezclient._connection import reconnect
-from bluezclient.storage import KernelAdapter
+from bluezclient.kernel import KernelRadio
 from bluezclient.testing import LoopbackBroker
 from draplugin.driver._claimservice import ClaimService
 from draplugin.driver.slices import _cleanup
@@ -132,7 +132,7 @@ def connect_models(patch: pytest.MonkeyPatch) -> None:
         components, "RelayConnection", lambda _, woken: PROCESS.get().node.relay.connect(woken)
     )
     patch.setattr(components, "with_blocks", lambda state: state)
-    patch.setattr(restore_at_start, "kernel_adapters", _kernel_adapters, raising=False)
+    patch.setattr(restore_at_start, "kernel_radios", _listed_radios)
     patch.setattr(asyncio, "to_thread", call_disk)
     patch.setattr(time, "time", time_of_day)
     # The model of the bus delivers a signal in the context of the test that has caused it.
@@ -148,9 +148,9 @@ def _uniform_for_node(lowest: float, highest: float) -> float:
     return random.Random(f"{PROCESS.get().node.name} {now()}").uniform(lowest, highest)
 
 
-def _kernel_adapters() -> list[KernelAdapter]:
+def _listed_radios(*, strict: bool) -> dict[int, KernelRadio]:
     radios = PROCESS.get().node.bluetoothd.radios
-    return [KernelAdapter(index, radio) for radio, index in radios.items()]
+    return {index: KernelRadio(index=index, address=radio) for radio, index in radios.items()}
 
 
 class Node:

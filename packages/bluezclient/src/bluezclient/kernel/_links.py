@@ -14,9 +14,8 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from bluezclient._address import Address
-from bluezclient._errors import PermissionDenied
 from bluezclient._hci import COMMAND_COMPLETE, COMMAND_STATUS, open_replies
-from bluezclient.storage import kernel_adapters
+from bluezclient.kernel._radios import kernel_radios
 
 _HCIGETCONNLIST = 0x800448D4
 _MAX_LINKS = 64
@@ -67,13 +66,14 @@ class KernelLinks:
             self._close(radio)
         links = {}
         for radio in radios:
-            with suppress(OSError, PermissionDenied):
+            with suppress(OSError):
                 if radio in self._sockets or self._open(radio):
                     links[radio] = self._links(radio)
         return links
 
     def _open(self, radio: Address) -> bool:
-        indexes = [known.index for known in kernel_adapters() if known.address == radio]
+        radios = kernel_radios(strict=True).values()
+        indexes = [known.index for known in radios if known.address == radio]
         if not indexes:
             return False
         hci = open_replies(indexes[0])

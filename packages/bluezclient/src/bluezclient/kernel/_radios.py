@@ -112,13 +112,16 @@ def read_radios(hci: socket.socket) -> list[CountedRadio]:
     return [parse_radio(info) for info in _hci.read_infos(hci)]
 
 
-def read_all() -> dict[int, CountedRadio]:
-    """Return the kernel's radios and their counters by index; empty if they cannot be read."""
+def read_all(*, strict: bool = False) -> dict[int, CountedRadio]:
+    """Return the kernel's radios and their counters by index. `kernel_radios` explains `strict`."""
     try:
         with _hci.open_socket() as hci:
             return {radio.index: radio for radio in read_radios(hci)}
     except OSError as error:
-        warn_of_blindness(error)
+        if not strict:
+            warn_of_blindness(error)
+        elif error.errno not in _hci.NO_BLUETOOTH:
+            raise
         return {}
 
 
@@ -136,6 +139,10 @@ def _warn_once(reason: str) -> None:
     )
 
 
-def kernel_radios() -> dict[int, KernelRadio]:
-    """Return the kernel's radios by their index; empty if this process cannot see them."""
-    return {index: radio.without_counters() for index, radio in read_all().items()}
+def kernel_radios(*, strict: bool = False) -> dict[int, KernelRadio]:
+    """Return the kernel's radios by their index; empty if this process cannot see them.
+
+    With `strict`, no warning is logged, and OSError is raised if the kernel has Bluetooth but
+    refuses to list its radios. A radio has no address for about a second after it was plugged in.
+    """
+    return {index: radio.without_counters() for index, radio in read_all(strict=strict).items()}

@@ -11,7 +11,7 @@ from bluezclient.storage._bond import (
     read_bonds,
 )
 from bluezclient.storage._invalid_bond import reason_to_refuse
-from bluezclient.storage._kernel import KernelAdapter, has_bluetooth_sockets, kernel_adapters
+from bluezclient.storage._kernel import has_bluetooth_sockets
 from bluezclient.storage._keyfile import KeyFileError, parse_key_file, parse_number
 from bluezclient.storage._restore import RestoreReport, restore
 from bluezclient.storage._richer_bond import key_digests, richer_bond, same_digests, same_pairing
@@ -21,11 +21,9 @@ __all__ = [
     "AdapterFiles",
     "Bond",
     "BondSnapshot",
-    "KernelAdapter",
     "KeyFileError",
     "RestoreReport",
     "has_bluetooth_sockets",
-    "kernel_adapters",
     "key_digests",
     "parse_key_file",
     "parse_number",

@@ -13,8 +13,9 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import cast
 
-from bluezclient import Address, PermissionDenied
-from bluezclient.storage import Bond, has_bluetooth_sockets, kernel_adapters, restore
+from bluezclient import Address
+from bluezclient.kernel import kernel_radios
+from bluezclient.storage import Bond, has_bluetooth_sockets, restore
 from draplugin.kube import SECRETS, Api, ApiError, Invalid, NotFound, Object
 from uinputrelay import Health
 
@@ -145,10 +146,11 @@ def addresses_by_radio_name() -> dict[str, Address]:
     The result is empty if the kernel cannot be asked.
     """
     try:
-        return {f"hci{radio.index}": radio.address for radio in kernel_adapters() if radio.address}
-    except (PermissionDenied, OSError) as error:
+        radios = kernel_radios(strict=True).values()
+    except OSError as error:
         _log.debug("the kernel does not list its radios: %s", error)
         return {}
+    return {radio.name: radio.address for radio in radios if radio.address}
 
 
 def stored_bonds(secrets: Iterable[Object], keyring: Keyring) -> Iterator[StoredBond]:

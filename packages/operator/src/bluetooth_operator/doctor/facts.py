@@ -16,9 +16,9 @@ from datetime import UTC, date, datetime
 from pathlib import Path
 from typing import Any
 
-from bluezclient import Address, Client, PermissionDenied, State
+from bluezclient import Address, Client, State
 from bluezclient.kernel import Block, KernelRadio, blocks, kernel_radios, unresponsive_radios
-from bluezclient.storage import KernelAdapter, has_bluetooth_sockets, kernel_adapters
+from bluezclient.storage import has_bluetooth_sockets
 from draplugin.kube import NODES, Api, ApiError, NotConfigured, NotFound
 from uinputrelay import Client as RelayClient
 from uinputrelay import Observed
@@ -111,7 +111,7 @@ class Facts:
     # Whether this process can open Bluetooth sockets.
     sockets: bool = True
     # The radios that the kernel lists.
-    radios: tuple[KernelAdapter, ...] | None = None
+    radios: tuple[KernelRadio, ...] | None = None
     # The state of each radio, by its index.
     radio_states: Mapping[int, KernelRadio] = field(default_factory=dict)
     # The indexes of the radios that do not answer commands.
@@ -145,10 +145,10 @@ async def read_facts(config: Config, root: Path = Path("/")) -> Facts:
     )
 
 
-def _radios() -> tuple[KernelAdapter, ...] | None:
+def _radios() -> tuple[KernelRadio, ...] | None:
     try:
-        return kernel_adapters()
-    except (PermissionDenied, OSError):
+        return tuple(kernel_radios(strict=True).values())
+    except OSError:
         return None
 
 

@@ -361,16 +361,16 @@ async def test_a_client_that_hangs_is_disconnected_and_its_state_stays(path: Pat
 
 
 @pytest.mark.looptime
-async def test_a_client_without_pings_stays_connected(path: Path) -> None:
-    """An operator of an older version, while a new relay is already running."""
+async def test_a_client_that_hangs_before_its_first_ping_is_disconnected(path: Path) -> None:
+    clock = asyncio.get_running_loop().time
     async with _served(path):
-        older = await Peer.connect(path)
-        await older.send(protocol.desired_line(FIRST))
-        await older.wait_for(FIRST.digest)
-        await asyncio.sleep(100)
-        await older.send(protocol.desired_line(SECOND))
-        await older.wait_for(SECOND.digest)
-        older.close()
+        reader, writer = await asyncio.open_unix_connection(path)
+        start = clock()
+        writer.write(protocol.desired_line(FIRST))
+        async with asyncio.timeout(2 * protocol.TIMEOUT):
+            await reader.read()
+        assert clock() - start == pytest.approx(protocol.TIMEOUT, abs=0.5)
+        writer.close()
 
 
 async def test_a_client_keeps_the_last_error(path: Path) -> None:

@@ -235,7 +235,7 @@ def _object(device: Device, systemd: int, explain: bool) -> dict[str, object]:
 
 
 def _step(step: rules.Step) -> dict[str, object]:
-    form: dict[str, object] = {
+    return {
         "rule": step.rule.name,
         "summary": step.rule.summary,
         "example": step.rule.example,
@@ -244,7 +244,6 @@ def _step(step: rules.Step) -> dict[str, object]:
         "removed": step.removed,
         "facts": dict(step.facts),
     }
-    return form
 
 
 def _printable(line: str) -> str:

@@ -12,7 +12,7 @@ from . import _protocol as protocol
 from ._model import DesiredState, Observed
 from ._tasks import cancel_and_wait
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("uinputrelay")
 
 MIN_DELAY = 0.1  # s between connection attempts; doubles after each short connection
 MAX_DELAY = 5.0  # s

@@ -24,7 +24,7 @@ from ._engine.reconcile import Engine
 from ._model import Observed
 from ._tasks import cancel_and_wait
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("uinputrelay")
 
 # Seconds between two checks of the engine. An observed state in which only counters have changed is
 # also sent at this interval.
@@ -45,7 +45,6 @@ class _Connection:
 
     writer: asyncio.StreamWriter
     outdated: asyncio.Event
-    has_pinged: bool = False
 
 
 class Daemon:
@@ -173,8 +172,7 @@ class Daemon:
     async def _receive(self, reader: asyncio.StreamReader, connection: _Connection) -> None:
         """Handle messages until the peer disconnects. Raises TimeoutError and MessageError."""
         while True:
-            # A client without pings is silent while its state is unchanged.
-            async with asyncio.timeout(protocol.TIMEOUT if connection.has_pinged else None):
+            async with asyncio.timeout(protocol.TIMEOUT):
                 try:
                     line = await reader.readuntil(b"\n")
                 except asyncio.IncompleteReadError:
@@ -193,7 +191,6 @@ class Daemon:
             await _send_error(connection.writer, error)
             return
         if desired is None:
-            connection.has_pinged = True
             await self._ping_engine()
             connection.writer.write(protocol.pong_line())
             await connection.writer.drain()

@@ -10,7 +10,7 @@ from __future__ import annotations
 import logging
 from pathlib import Path
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("uinputrelay")
 
 DIRECTORY = Path("/run/health")
 _UPTIME = Path("/proc/uptime")

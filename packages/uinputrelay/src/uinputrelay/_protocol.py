@@ -11,7 +11,7 @@ respond before the relay sends the first state or a pong. So both sides notice a
 that hangs: they close a connection on which nothing arrives for TIMEOUT.
 
 A line with a state also has the marker ``format`` (see ``_formats``); ``version`` stays 1, because
-earlier releases refuse any other. Both sides ignore unknown members. If one side cannot
+both sides refuse any other. Both sides ignore unknown members. If one side cannot
 understand the other, the error says which to update.
 
 An invalid message does not change the state of the relay. The relay only closes the connection

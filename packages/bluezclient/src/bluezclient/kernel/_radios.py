@@ -12,7 +12,7 @@ from bluezclient import _hci
 from bluezclient._address import Address
 from bluezclient._model import State
 
-_log = logging.getLogger("bluezclient.kernel")
+_log = logging.getLogger("bluezclient")
 
 # These members of struct hci_dev_info (include/net/bluetooth/hci_sock.h): dev_id, bdaddr, flags,
 # features, acl_mtu, and the counters cmd_tx, evt_rx and acl_tx.

@@ -18,7 +18,7 @@ from bluezclient.kernel._liveness import ANSWER_WITHIN, Liveness, Signs, next_li
 from bluezclient.kernel._probe import Probe
 from bluezclient.kernel._radios import CountedRadio, KernelRadio
 
-_log = logging.getLogger("bluezclient.kernel")
+_log = logging.getLogger("bluezclient")
 
 CHECK_EVERY = ANSWER_WITHIN
 _SHOWN_WITHIN = 5.0  # seconds in which bluetoothd shows a radio that the kernel has set up

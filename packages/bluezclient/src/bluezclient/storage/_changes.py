@@ -26,7 +26,7 @@ from bluezclient.storage._bond import (
     devices_on_disk,
 )
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("bluezclient")
 
 POLL_EVERY = 1.0  # seconds
 # All processes of a user share 128 instances by default, and a limit of watches (inotify(7)).

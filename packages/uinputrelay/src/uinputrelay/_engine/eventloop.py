@@ -8,7 +8,7 @@ import select
 import time
 from collections.abc import Callable
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("uinputrelay")
 
 RESYNC = 60.0  # s, the longest time between two calls of ``reconcile``
 # Seconds between two calls of ``on_look``. Each call takes as long as forwarding 90 events.

@@ -19,7 +19,7 @@ from .._model import INPUT_MAJOR, MirrorId, ReservedNumber
 from .kept import KeptMirrors
 from .node import MirroredNode
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("uinputrelay")
 
 MAX_PLANS = 8  # per call; more than one is needed if other programs create devices at the same time
 

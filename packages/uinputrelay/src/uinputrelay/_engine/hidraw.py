@@ -30,10 +30,10 @@ from .._model import INPUT_MAJOR, DesiredState, HidrawState, MirrorId, _read_hid
 from .eventloop import IMMEDIATELY, EventLoop
 from .node import MirroredNode
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("uinputrelay")
 
-# A relay of 0.3.0 or earlier takes these for a mirror that it cannot read, and closes them. After a
-# rollback it would otherwise keep a device that nobody serves.
+# The prefixes of the names under which the descriptors are stored. They are a part of the
+# handover's format.
 _DEVICE = "mirror hidraw/"
 _MEMORY = "effects of hidraw/"
 _GAMEPAD = "reader of hidraw/"

@@ -35,7 +35,7 @@ from .._mirrors.uinput import Mirror
 from .._model import MAX_ADDRESS, DesiredState, MirrorId
 from .._snapshot import Snapshot
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("uinputrelay")
 
 _DESIRED = "desired state"
 _MIRROR = "mirror "
@@ -266,7 +266,7 @@ def _read_mirror(record: bytes) -> tuple[MirrorId, int, Snapshot, bool]:
 def _check_effects(kept: Kept) -> None:
     """Raise ValueError if a file of effects has a later format or is incomplete.
 
-    The format marker is in the descriptor's record, which release 0.2.0 ignores and leaves empty.
+    The format marker is in the descriptor's record. An empty record has no marker, and is valid.
     The file is empty until a program uses force feedback.
     """
     _formats.members(json.loads(kept.record or b"{}"), "effects")

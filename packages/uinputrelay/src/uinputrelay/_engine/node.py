@@ -43,7 +43,7 @@ from .._snapshot import Snapshot
 from .kept import KeptInputs
 from .plan import Node, NodeTarget, with_rests
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("uinputrelay")
 
 # Attempts to grab an input node, which are about 0.1 s apart. A container can write to the mirror,
 # and must not be able to postpone the grab forever.

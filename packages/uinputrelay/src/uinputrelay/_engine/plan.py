@@ -1,9 +1,9 @@
 """Decide which mirrors exist, which input node belongs to each, and what is forwarded.
 
 ``plan`` is a pure function of the desired state, the nodes that the engine has, and the input nodes
-that it has found. ``reconcile.py`` observes these and executes the result. A node is "listed" if the
-desired state contains its snapshot. A "second mirror" gets the keyboard keys of a node that is more
-than a keyboard (see ``_mirrors.split``).
+that it has found. ``reconcile.py`` observes these and executes the result. A node is "listed" if
+the desired state contains its snapshot. A "second mirror" gets the keyboard keys of a node that is
+more than a keyboard (see ``_mirrors.split``).
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ class NodeTarget:
 class Node:
     """The current or planned state of one mirrored node.
 
-    ``outdated`` means that an earlier release created the mirror differently, and ``has_rumble``
+    ``outdated`` means that an inherited mirror differs from a new one, and ``has_rumble``
     that the mirror has force feedback. ``MirroredNode`` explains the other fields.
     """
 
@@ -167,7 +167,7 @@ def _is_renewed(known: Node, planned: Node) -> bool:
       the events of the next container. It may also have changed the axes (EVIOCSABS), which applies
       to all readers.
     * Force feedback has to be added or removed, which uinput cannot do for an existing device.
-    * An earlier release created the mirror differently (``outdated``).
+    * The mirror is inherited, and differs from a new one (``outdated``).
     """
     differs = known.outdated or known.has_rumble != planned.target.rumble
     return not planned.reserved and (known.reserved or differs)

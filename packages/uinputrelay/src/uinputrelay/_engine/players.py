@@ -19,7 +19,7 @@ from .._model import MAX_ADDRESS, MAX_TEXT, DesiredState, MirrorId
 from .node import MirroredNode
 from .seating import Gamepad, Player, seat
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("uinputrelay")
 
 _KEPT = "players"
 

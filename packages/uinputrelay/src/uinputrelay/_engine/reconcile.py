@@ -47,7 +47,7 @@ from .plan import Found, Plan, attached_inputs, plan
 from .players import Players
 from .wakepress import WakePresses
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("uinputrelay")
 
 # Seconds from a udev message to the next reconcile, unless the message is about a new evdev node. A
 # connecting controller causes dozens of messages, which are then handled together.

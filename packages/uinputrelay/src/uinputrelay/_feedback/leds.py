@@ -17,7 +17,7 @@ from .._handover.store import DescriptorStore
 from .._inputs.discovery import InputNode
 from .._lights import Values, restoring
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("uinputrelay")
 
 # Seconds for which all LEDs of a device have to exist before the relay writes to them.
 SETTLE = 0.25

@@ -18,7 +18,7 @@ from .._inputs.source import check_identity
 from .._kernel import ioctls
 from .effects import OFF, Strengths
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("uinputrelay")
 
 PACE = 0.02  # s between two writes
 # The effect lasts LENGTH seconds and is played again every REPEAT seconds, so that the motors also

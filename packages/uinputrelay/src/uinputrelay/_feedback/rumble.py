@@ -31,7 +31,7 @@ else:
 
 NOT_INSTALLED = "rumble needs python-evdev, which is the extra uinputrelay[rumble]"
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("uinputrelay")
 
 # Seconds after which the thread checks for a request without an announcement. The event that
 # announces a request can be lost: the kernel's ring buffer for 16 events is empty after an

@@ -29,7 +29,7 @@ from .forwarder import BATCH_BYTES, Counters
 from .translation import Translation
 from .use import Uses
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("uinputrelay")
 
 COMPILED = Path(__file__).with_name("forward.so")
 # Loaded at once, because the relay may be unable to read the file after dropping its privileges.

@@ -25,7 +25,7 @@ from . import report_filter
 from .gamepad import Gamepad
 from .requests import Requests
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("uinputrelay")
 
 WRITE_INTERVAL = 0.01  # s between two reports to the gamepad
 # SDL removes a gamepad that stays silent, so the last report is repeated after this many seconds.

@@ -26,7 +26,7 @@ from typing import Any, NamedTuple
 from .. import _formats
 from .._handover.store import DescriptorStore
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("uinputrelay")
 
 # The only driver that writes an address into the uniq of a Bluetooth device, from feature report
 # 0x09 (drivers/hid/hid-playstation.c, dualsense_create; all of drivers/hid read in Linux 6.1.194

@@ -95,8 +95,8 @@ def rest_positions(snapshot: Snapshot) -> dict[int, int]:
 
     Positions on a surface have none, because a lifted finger has no position. Knobs that stay where
     they were turned and the ABS_MT_* codes of contacts have none either. ``Snapshot.rests`` is
-    treated as a measurement that may be wrong, since earlier releases have stored deflected sticks
-    in it.
+    treated as a measurement that may be wrong, since a stored snapshot can contain the position of
+    a deflected stick.
     """
     classes = set(inputid.classes(snapshot.capabilities))
     is_pointer = bool(classes & _POINTERS) and not snapshot.has_gamepad_controls

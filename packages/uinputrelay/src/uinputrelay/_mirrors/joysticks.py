@@ -2,8 +2,9 @@
 
 ``numbers.py`` does the same for event nodes. The kernel gives a device with an axis the lowest free
 joystick number, from 0 to 15 (drivers/input/joydev.c, joydev_connect). Further joystick nodes get
-minors from 256, like event nodes, so ``numbers.py`` protects those. Each placeholder that this module
-creates also takes an event number, so the caller has to occupy the reserved event numbers first.
+minors from 256, like event nodes, so ``numbers.py`` protects those. Each placeholder that this
+module creates also takes an event number, so the caller has to occupy the reserved event numbers
+first.
 """
 
 from __future__ import annotations

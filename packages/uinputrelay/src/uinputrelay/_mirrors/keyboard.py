@@ -92,7 +92,7 @@ class HidMirror(Mirror):
     def _continue(self, spec: MirrorSpec, phys: str) -> None:
         """Check an inherited mirror, and mark it as outdated if its uniq is not its address.
 
-        Releases up to 0.2.0 gave a mirror a random uniq.
+        An inherited mirror can have a random uniq.
         """
         super()._continue(spec, phys)
         self.is_outdated |= ioctls.uniq(self.reader) != _uniq(phys)
@@ -148,7 +148,7 @@ def continue_mirror(spec: MirrorSpec, phys: str, owner: int, sysname: str) -> Mi
     """Return a ``Mirror`` for the device that another process has created with ``owner``.
 
     ``sysname`` is the name of its input device, ``inputN``. The descriptor decides the class, and
-    not ``spec``, because an earlier release created all mirrors with uinput. Raises OSError.
+    not ``spec``, because an inherited keyboard can be a uinput device. Raises OSError.
     """
     if os.minor(os.fstat(owner).st_rdev) == _UHID_MINOR:
         return HidMirror(spec, phys, owner=owner, sysname=sysname)

@@ -16,7 +16,7 @@ from pathlib import Path
 
 from .._hidraw.device import NUMBERS as HIDRAW_MINORS
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("uinputrelay")
 
 MAJOR = 13
 # The minors of joydev, of evdev, and the dynamic minors of both (drivers/input/input.c).

@@ -10,8 +10,8 @@ program for 30 s, even after SIGKILL. It never declares:
   would receive each press twice, and the second one reverts the first (seen with Linux 7.2). A
   mirrored switch is off when the mirror is created, which turns off every radio of the host.
 
-The mirror of a keyboard is a HID device (see ``keyboard.py``). Such a mirror has no LEDs and sounds.
-A node that is more than a keyboard has two mirrors (see ``split.py``).
+The mirror of a keyboard is a HID device (see ``keyboard.py``). Such a mirror has no LEDs and
+sounds. A node that is more than a keyboard has two mirrors (see ``split.py``).
 """
 
 from __future__ import annotations

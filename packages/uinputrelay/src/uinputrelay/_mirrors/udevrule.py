@@ -23,7 +23,7 @@ import pyudev
 from .spec import PLACEHOLDER
 from .uinput import Mirror
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("uinputrelay")
 
 PROPERTY = "UINPUTRELAY_RULE"
 TIMEOUT = 10.0  # s, for udevd to use a new rule

@@ -105,7 +105,7 @@ class Mirror:
     def _continue(self, spec: MirrorSpec, phys: str) -> None:
         """Check an inherited device, and record how it differs from ``spec``.
 
-        Raises OSError unless the device has this ``phys``. Earlier releases gave a mirror fewer
+        Raises OSError unless the device has this ``phys``. An inherited mirror can have fewer
         axes. The mirror is marked as outdated if it has keys that belong on a second mirror.
         """
         node = self._query_node()

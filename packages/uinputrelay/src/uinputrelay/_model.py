@@ -492,13 +492,14 @@ def _read_peripheral_state(value: object, where: str) -> PeripheralState:
         idle=_read_flag(members, "idle", where),
         on_usb=_read_flag(members, "on_usb", where),
         on_cable=_read_flag(members, "on_cable", where),
-        hidraw=_read_hidraw(members["hidraw"], f"{where}.hidraw") if "hidraw" in members else None,
+        hidraw=read_hidraw(members["hidraw"], f"{where}.hidraw") if "hidraw" in members else None,
         waits_for_udev=_read_flag(members, "waits_for_udev", where),
         seat=_read_address(members["seat"], f"{where}.seat") if "seat" in members else "",
     )
 
 
-def _read_hidraw(value: object, where: str) -> HidrawState:
+def read_hidraw(value: object, where: str) -> HidrawState:
+    """Return the state of a hidraw device from its JSON object. Raises InvalidValueError."""
     members = checks.members(value, where)
     return HidrawState(
         path=_read_optional_text(members, "path", where) or "",

@@ -188,9 +188,9 @@ def read_bond(root: Path, adapter: Address, device: Address) -> Bond | None:
     """
     folder = adapter_directory(root, adapter)
     for _ in range(_READ_ATTEMPTS):
-        before = _fingerprint(folder, device)
+        before = fingerprint(folder, device)
         files = {name: content for name, path in _files(folder, device) if (content := _read(path))}
-        if before == _fingerprint(folder, device):
+        if before == fingerprint(folder, device):
             return Bond(adapter, device, files) if files.get(INFO) else None
     return None
 
@@ -245,7 +245,7 @@ def _no_links(path: str, flags: int) -> int:
     return os.open(path, flags | os.O_NOFOLLOW | os.O_NONBLOCK | os.O_CLOEXEC)
 
 
-def _fingerprint(folder: Path, device: Address) -> tuple[object, ...]:
+def fingerprint(folder: Path, device: Address) -> tuple[object, ...]:
     """Return a value that changes when any file of the bond is written or replaced."""
     stats = []
     for name, path in _files(folder, device):

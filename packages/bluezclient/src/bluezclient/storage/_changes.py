@@ -21,9 +21,9 @@ from bluezclient._address import Address, AddressError
 from bluezclient.storage._bond import (
     CACHE,
     TEMPORARY,
-    _fingerprint,
     adapter_directory,
     devices_on_disk,
+    fingerprint,
 )
 
 _log = logging.getLogger("bluezclient")
@@ -59,7 +59,7 @@ class Changes:
         folder = adapter_directory(self._root, self._adapter)
         before = self._polled or {}
         now = self._polled = {
-            device: _fingerprint(folder, device) for device in devices_on_disk(folder)
+            device: fingerprint(folder, device) for device in devices_on_disk(folder)
         }
         return {device for device in {*before, *now} if before.get(device) != now.get(device)}
 

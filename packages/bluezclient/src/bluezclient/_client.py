@@ -80,10 +80,15 @@ class Client(ReconnectingClient):
         connector = connect or system_bus(bus_address, call_deadline)
         client = cls(connector, call_deadline, LinkTracker(_bond_exists(storage_root)))
         client._storage_root = storage_root
-        if keep_connectable:
-            client.subscribe(client._keep_connectable)
-        async with client._running(kernel_reasons=kernel_reasons):
+        async with client._start(keep_connectable=keep_connectable, kernel_reasons=kernel_reasons):
             yield client
+
+    def _start(
+        self, *, keep_connectable: bool, kernel_reasons: bool
+    ) -> AbstractAsyncContextManager[None]:
+        if keep_connectable:
+            self.subscribe(self._keep_connectable)
+        return self._running(kernel_reasons=kernel_reasons)
 
     async def set_powered(self, adapter: Adapter | Address, powered: bool) -> None:
         """Turn the adapter on or off, and wait until bluetoothd has confirmed the change.

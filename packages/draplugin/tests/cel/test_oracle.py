@@ -20,7 +20,7 @@ from typing import Any
 import pytest
 from draplugin.cel import compile_new
 from draplugin.cel._cost import worst_case
-from draplugin.cel._program import _deep_recursion
+from draplugin.cel._program import deep_recursion
 
 from . import generate
 from .chains import CHAINS
@@ -77,7 +77,7 @@ def test_long_selectors_have_recorded_results_and_same_estimate(evaluate: Evalua
     verdicts = {row[0]: kubernetes_verdict(it) for row, it in zip(CHAINS, results, strict=True)}
     assert verdicts == {name: Verdict(stored, created) for name, _, stored, created in CHAINS}
     for (name, expression, _, created), result in zip(CHAINS, results, strict=True):
-        with _deep_recursion():
+        with deep_recursion():
             assert not created or worst_case(compile_new(expression).root) == result["max_cost"], (
                 name
             )

@@ -75,7 +75,7 @@ def checks(monkeypatch):
         assert len(made) < 100 * LIMIT, "the search does not end"
         return original(search, demand, position)
 
-    monkeypatch.setattr(allocator, "_MAX_STEPS", LIMIT)
+    monkeypatch.setattr(allocator, "MAX_STEPS", LIMIT)
     monkeypatch.setattr(allocator._Search, "_claimed", counted)
     return made
 
@@ -101,7 +101,7 @@ def test_a_shortage_is_proved_without_trying_the_combinations(obj, slices, faile
 
 
 def test_nodes_with_the_same_devices_are_searched_once(checks, monkeypatch):
-    monkeypatch.setattr(allocator, "_MAX_STEPS", 10 * LIMIT)
+    monkeypatch.setattr(allocator, "MAX_STEPS", 10 * LIMIT)
     shared = slice_of("all", *devices(20, 20))
     shared["spec"] |= {"nodeName": None, "allNodes": True}
     nodes = [{"apiVersion": "v1", "kind": "Node", "metadata": {"name": f"n{n}"}} for n in range(20)]

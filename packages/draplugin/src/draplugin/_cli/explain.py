@@ -26,10 +26,10 @@ from draplugin.explain._workloads import mapping_at, uses_claims
 from .common import (
     FILES,
     UsageError,
-    _known_rules,
     add_server_option,
     clean,
     format_table,
+    known_rules,
     paint,
     read_documents,
     server_version,
@@ -99,7 +99,7 @@ def run(options: argparse.Namespace) -> int:
         raise
     findings.show(sys.stderr if options.json or not explanations else sys.stdout)
     if not explanations:
-        limits = ", ".join(name for query in queries if query.pod for name in query.pod._limits)
+        limits = ", ".join(name for query in queries if query.pod for name in query.pod.limits)
         why = f"; no DeviceClass has the extendedResourceName {limits}" if limits else ""
         raise UsageError(f"there is no claim to explain{why}")
     if options.json:
@@ -124,7 +124,7 @@ def _examine(
     try:
         others, gaps, of_cluster = _from_cluster(options, read_cluster(objects))
         if options.server is None and of_cluster > NEWEST:
-            server = _known_rules("{}.{}".format(*of_cluster))
+            server = known_rules("{}.{}".format(*of_cluster))
         objects = [_in_namespace(obj, options.namespace) for obj in objects]
         files = read_cluster(objects, server=server)
         cluster, queries = _queries(options, files, objects, others)
@@ -237,7 +237,7 @@ def _queries(
     others: list[dict[str, Any]],
 ) -> tuple[ClusterState, list[_Query]]:
     # The files come first, so that they win over an older version in the cluster.
-    cluster = read_cluster([*objects, *others], server=files._server) if others else files
+    cluster = read_cluster([*objects, *others], server=files.server) if others else files
     cluster = replace(cluster, classes={**cluster.classes, **files.classes})
     if not options.kind:
         return cluster, _queries_in_files(files, cluster)
@@ -313,7 +313,7 @@ def _claims_of(cluster: ClusterState, pod: Pod) -> Iterator[ResourceClaim]:
         else:
             missing = f"claim {entry.claim}" if entry.claim else f"template {entry.template}"
             raise UsageError(f"pod {pod.name} uses {missing}, which does not exist")
-    if extended := claim_for(pod.namespace, pod.name, pod._limits, cluster.classes.values()):
+    if extended := claim_for(pod.namespace, pod.name, pod.limits, cluster.classes.values()):
         yield extended
 
 

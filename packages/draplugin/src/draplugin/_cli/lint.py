@@ -79,7 +79,7 @@ def check(documents: Iterable[Document], context: Context) -> Iterator[Report]:
                 )
                 for key, key_line in document.duplicates
             )
-            ignored = [_IGNORED_REST] * document._has_ignored_rest
+            ignored = [_IGNORED_REST] * document.has_ignored_rest
             yield replace(report, warnings=(*twice, *ignored, *report.warnings))
 
 

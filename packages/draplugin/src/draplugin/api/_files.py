@@ -42,7 +42,7 @@ class Document:
     object: dict[str, Any] = field(default_factory=dict, hash=False)
     problem: str = ""
     duplicates: tuple[tuple[str, int], ...] = ()
-    _has_ignored_rest: bool = field(default=False, repr=False, compare=False)
+    has_ignored_rest: bool = field(default=False, repr=False, compare=False)
 
 
 def read_text(file: IO[bytes]) -> str:
@@ -74,7 +74,7 @@ def read_documents(text: str, file: str = "") -> Iterator[Document]:
                     start + line,
                     obj,
                     duplicates=duplicates,
-                    _has_ignored_rest=parsed.has_ignored_rest,
+                    has_ignored_rest=parsed.has_ignored_rest,
                 )
                 duplicates = ()
         except FileError as error:

@@ -67,13 +67,13 @@ def parse_version(text: str) -> Version:
     That is the newest known version if `text` names a later one. Raises ValueError for a version
     before `OLDEST`.
     """
-    version = _numbers(text)
+    version = version_numbers(text)
     if version < OLDEST:
         raise ValueError("version {} is not supported, only {}.{} or later".format(text, *OLDEST))
     return min(version, _LAST_KNOWN)
 
 
-def _numbers(text: str) -> Version:
+def version_numbers(text: str) -> Version:
     major, _, rest = text.removeprefix("v").partition(".")
     minor = rest.partition(".")[0]
     if not (major.isdecimal() and minor.isdecimal()):

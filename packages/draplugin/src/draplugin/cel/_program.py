@@ -45,7 +45,7 @@ class Selector:
         return self._matches(device, Meter(COST_LIMIT))
 
     def _matches(self, device: Mapping[str, Any] | Map, meter: Meter) -> bool:
-        with _deep_recursion():
+        with deep_recursion():
             value = device if isinstance(device, Map) else device_value(device)
             try:
                 result = evaluate(self.root, Frame(meter, {"device": value}))
@@ -59,7 +59,7 @@ class Selector:
 
 
 @contextmanager
-def _deep_recursion() -> Iterator[None]:
+def deep_recursion() -> Iterator[None]:
     before = sys.getrecursionlimit()
     sys.setrecursionlimit(max(before, _RECURSION))
     try:
@@ -99,7 +99,7 @@ def _check_cost(selector: Selector) -> None:
     # This is imported here because stored selectors do not need it.
     from ._cost import worst_case
 
-    with _deep_recursion():
+    with deep_recursion():
         cost = worst_case(selector.root)
     if cost > COST_LIMIT:
         _raise_problems(Source(selector.expression), find_unbounded(selector.root))
@@ -109,7 +109,7 @@ def _check_cost(selector: Selector) -> None:
 
 def _compile(expression: str, env: Environment) -> Selector:
     source = Source(expression)
-    with _deep_recursion():
+    with deep_recursion():
         root = parse(source, env.macros)
         _raise_problems(source, check(root, env.functions, env.device))
         _raise_problems(source, find_problems(root))

@@ -20,14 +20,14 @@ from draplugin.api.claim import (
 from draplugin.api.slice import Device
 from draplugin.cel import CompileError, compile_stored
 
-from ._allocator import _GAVE_UP, MAX_DEVICES, Outcome, _StepLimitError, _would_fit
+from ._allocator import GAVE_UP, MAX_DEVICES, Outcome, StepLimitError, would_fit
 from ._cluster import ClusterState, Node
-from ._eviction import Eviction, _find_device
+from ._eviction import Eviction, find_device
 from ._matching import DeviceId, Status, untolerated_taint
 from ._reach import collisions
 from ._rows import Row
 from ._selector_findings import mistake_in
-from .spelling import Known, _one_line, compared, installed
+from .spelling import Known, compared, installed, one_line
 
 #: The advice for a claim that is allocated or can be.
 NO_CHANGE = "none"
@@ -40,7 +40,7 @@ _CHANGES = {
 }
 _FREE = (Status.AVAILABLE, Status.CHOSEN)
 _LISTED = 5
-_SMALLER_SEARCH = (
+SMALLER_SEARCH = (
     "reduce the combinations: merge similar requests into one request with a count, add selectors,"
     " or remove constraints"
 )
@@ -56,14 +56,14 @@ def advise(
         return NO_CHANGE
     failed = {outcome.failed_request for outcome in outcomes if outcome.failed_request}
     relevant = [row for row in rows if row.request.partition("/")[0] in failed] or rows
-    if {outcome.error for outcome in outcomes} - {""} == {_GAVE_UP}:
-        return _failing_selector(cluster, claim, rows) or _SMALLER_SEARCH
+    if {outcome.error for outcome in outcomes} - {""} == {GAVE_UP}:
+        return _failing_selector(cluster, claim, rows) or SMALLER_SEARCH
     remark = ""
     for check in _CHECKS:
         try:
             if change := check(cluster, claim, relevant):
                 return change + remark
-        except _StepLimitError:
+        except StepLimitError:
             remark = "; explain gave up searching for a more exact suggestion"
     return f"request fewer devices, or devices that are available on the same node{remark}"
 
@@ -203,7 +203,7 @@ def _fits(
         first_available=(spec,) if isinstance(spec, DeviceSubRequest) else (),
     )
     alone = replace(claim, spec=replace(claim.spec, devices=DeviceClaim(requests=(request,))))
-    return any(_would_fit(cluster, alone, node) for node in on)
+    return any(would_fit(cluster, alone, node) for node in on)
 
 
 def _tainted(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row]) -> str:
@@ -252,7 +252,7 @@ def _unknown_capacity(cluster: ClusterState, claim: ResourceClaim, rows: Sequenc
             drivers = {row.device.partition("/")[0] for row in matching}
             aliases = {
                 alias
-                for driver in (drivers if cluster._server >= (1, 38) else ())
+                for driver in (drivers if cluster.server >= (1, 38) else ())
                 for capacity in known
                 for alias in (f"{driver}/{capacity}", capacity.removeprefix(f"{driver}/"))
             }
@@ -264,7 +264,7 @@ def _unknown_capacity(cluster: ClusterState, claim: ResourceClaim, rows: Sequenc
 
 def _device(cluster: ClusterState, row: Row) -> Device:
     driver, *pool, name = row.device.split("/")
-    return _find_device(cluster, DeviceId(driver, "/".join(pool), name)) or Device()
+    return find_device(cluster, DeviceId(driver, "/".join(pool), name)) or Device()
 
 
 def _unavailable(_: ClusterState, __: ResourceClaim, rows: Sequence[Row]) -> str:
@@ -287,7 +287,7 @@ def _no_match(cluster: ClusterState, __: ResourceClaim, rows: Sequence[Row]) -> 
         counts.items(), key=lambda item: (" of request " in item[0][0], item[1])
     )
     selector = reason.removesuffix(" is false")
-    text = mistake_in(cluster, expression) or _one_line(expression)
+    text = mistake_in(cluster, expression) or one_line(expression)
     return f"change {selector}, which is false for {count_devices(count)}: {text}"
 
 
@@ -305,7 +305,7 @@ def _constraints(cluster: ClusterState, claim: ResourceClaim, rows: Sequence[Row
         kept = tuple(constraint for constraint in constraints if constraint not in removed)
         spec = replace(claim.spec, devices=replace(claim.spec.devices, constraints=kept))
         relaxed = replace(claim, spec=spec)
-        if any(_would_fit(cluster, relaxed, node) for node in nodes):
+        if any(would_fit(cluster, relaxed, node) for node in nodes):
             names = " and ".join(
                 f"matchAttribute {constraint.match_attribute}"
                 if constraint.match_attribute

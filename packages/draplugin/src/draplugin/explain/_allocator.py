@@ -31,12 +31,12 @@ from . import _shortage
 from . import _usage as usage
 from ._cluster import ClusterState, Node
 from ._matching import AllocatedDevice, untolerated_taint
-from ._pools import OfferedDevice, Pool, _view, pools
+from ._pools import OfferedDevice, Pool, pool_view, pools
 from ._usage import Amounts, Counters, Usage
 
 #: The maximum number of devices that can be allocated to one claim.
 MAX_DEVICES = 32
-_MAX_STEPS = 500_000
+MAX_STEPS = 500_000
 # The steps that are free in each search, so that one hard claim does not prevent the answers for
 # easy claims. They take about as long as the preparation of the search.
 _ORDINARY_STEPS = 100
@@ -44,7 +44,7 @@ _ORDINARY_STEPS = 100
 _FIRST_CHECK = 5
 _AMOUNT = 5
 # The `error` of an outcome whose search has reached the limit.
-_GAVE_UP = "there are too many combinations of devices to try"
+GAVE_UP = "there are too many combinations of devices to try"
 
 _Values = frozenset[tuple[str, object]]
 # For each constraint, the values that all chosen devices have (matchAttribute) or that any of them
@@ -56,8 +56,8 @@ class AllocationError(Exception):
     """The scheduler aborts the allocation on every node, for example if a selector fails."""
 
 
-class _StepLimitError(Exception):
-    """The searches have taken more than _MAX_STEPS steps."""
+class StepLimitError(Exception):
+    """The searches have taken more than MAX_STEPS steps."""
 
 
 class _HopelessError(Exception):
@@ -108,8 +108,8 @@ def allocate(cluster: ClusterState, claim: ResourceClaim, node: Node) -> Outcome
     return _outcome(cluster, claim, node, pools(cluster, node))
 
 
-def _would_fit(cluster: ClusterState, variant: ResourceClaim, node: Node) -> bool:
-    """Return whether a changed claim fits on the node. Raises _StepLimitError.
+def would_fit(cluster: ClusterState, variant: ResourceClaim, node: Node) -> bool:
+    """Return whether a changed claim fits on the node. Raises StepLimitError.
 
     The first pass counts towards the limit too, because a claim has many variants.
     """
@@ -118,24 +118,24 @@ def _would_fit(cluster: ClusterState, variant: ResourceClaim, node: Node) -> boo
     checks = len(variant.spec.devices.options) + len(variant.spec.devices.constraints)
     _spend(cluster, _ORDINARY_STEPS + _FIRST_CHECK * checks * devices)
     outcome = _outcome(cluster, variant, node, node_pools)
-    if outcome.error == _GAVE_UP:
-        raise _StepLimitError
+    if outcome.error == GAVE_UP:
+        raise StepLimitError
     return bool(outcome.devices)
 
 
 def _spend(cluster: ClusterState, steps: int) -> None:
-    spent = cluster._steps["all"] = cluster._steps.get("all", 0) + steps
-    if spent > _MAX_STEPS:
-        raise _StepLimitError
+    spent = cluster.steps["all"] = cluster.steps.get("all", 0) + steps
+    if spent > MAX_STEPS:
+        raise StepLimitError
 
 
 def _outcome(
     cluster: ClusterState, claim: ResourceClaim, node: Node, node_pools: list[Pool]
 ) -> Outcome:
     """Search once for all nodes that can access the same devices."""
-    key = (id(claim), _view(node_pools))
+    key = (id(claim), pool_view(node_pools))
     # The cache keeps the claim, so that no other claim can get its ID.
-    searched, outcome = cluster._outcomes.get(key, (None, None))
+    searched, outcome = cluster.outcomes.get(key, (None, None))
     if searched is not claim:
         search = _Search(cluster, claim, node, Usage.besides(cluster, claim))
         try:
@@ -143,7 +143,7 @@ def _outcome(
             outcome = search.run()
         except (AllocationError, QuantityError) as error:
             outcome = Outcome(node, error=str(error), failed_request=search.failed_request)
-        cluster._outcomes[key] = (claim, outcome)
+        cluster.outcomes[key] = (claim, outcome)
     assert isinstance(outcome, Outcome)
     return replace(outcome, node=node)
 
@@ -214,9 +214,9 @@ class _Search:
                     for demand, at in self.chosen
                 )
                 return Outcome(self.node, tuple(chosen))
-        except (_HopelessError, _StepLimitError):
+        except (_HopelessError, StepLimitError):
             if self.hopeless is None:
-                return Outcome(self.node, error=_GAVE_UP)
+                return Outcome(self.node, error=GAVE_UP)
             self.last_request = self.hopeless
         return Outcome(self.node, failed_request=requests[self.last_request].name)
 
@@ -293,7 +293,7 @@ class _Search:
         is_used = offered.id in self.usage.claims and not getattr(spec, "admin_access", None)
         if is_used or not self._matches(offered, option):
             return None
-        capacity = usage._required(self.cluster, offered, spec)
+        capacity = usage.required_on_server(self.cluster, offered, spec)
         of_others = Usage.besides(self.cluster, self.claim).consumed.get(offered.id)
         if capacity is None or not usage.has_capacity(device, capacity, of_others or {}):
             return None
@@ -414,7 +414,7 @@ def _result(
     """Return the device as the scheduler would write it into the status of the claim."""
     spec = option.spec
     shared = offered.device.allow_multiple_allocations
-    capacity = usage._required(cluster, offered, spec) if shared else None
+    capacity = usage.required_on_server(cluster, offered, spec) if shared else None
     return AllocatedDevice(
         *(option.name, offered.id.driver, offered.id.pool, offered.id.device),
         admin_access=getattr(spec, "admin_access", None),
@@ -429,7 +429,7 @@ def _result(
 
 def _is_large_enough(cluster: ClusterState, offered: OfferedDevice, spec: RequestSpec) -> bool:
     """Return whether the device could provide the requested capacities if it were unused."""
-    capacity = usage._required(cluster, offered, spec)
+    capacity = usage.required_on_server(cluster, offered, spec)
     return capacity is not None and usage.has_capacity(offered.device, capacity, {})
 
 

@@ -78,7 +78,7 @@ class Pod:
     is_starting: bool = False
     unscheduled: str = ""
     # The extended resources for which the scheduler has yet to make a claim.
-    _limits: Mapping[str, int] = field(default_factory=dict, hash=False)
+    limits: Mapping[str, int] = field(default_factory=dict, hash=False)
 
 
 # Driver and name of a pool -> its slices.
@@ -99,9 +99,9 @@ class ClusterState:
     templates: tuple[ResourceClaimTemplate, ...] = ()
     pods: tuple[Pod, ...] = ()
     # The Kubernetes version whose scheduler is imitated.
-    _server: Version = field(default=NEWEST, kw_only=True)
+    server: Version = field(default=NEWEST, kw_only=True)
     # The number of steps that searches have taken, under "all". Copies of this state share it.
-    _steps: dict[str, int] = field(default_factory=dict, compare=False, kw_only=True)
+    steps: dict[str, int] = field(default_factory=dict, compare=False, kw_only=True)
     # A cache of selector results by expression and device. Copies of this state with other claims
     # share it.
     results: dict[tuple[str, DeviceId], bool | str] = field(default_factory=dict, compare=False)
@@ -110,8 +110,8 @@ class ClusterState:
     # A cache that is derived from the claims, so each copy of this state has its own.
     usage: dict[str, Any] = field(default_factory=dict, init=False, compare=False, repr=False)
     # Caches of the results of searches, and of what lint says about selectors.
-    _outcomes: dict[Any, Any] = field(default_factory=dict, init=False, compare=False, repr=False)
-    _mistakes: dict[str, str] = field(default_factory=dict, init=False, compare=False, repr=False)
+    outcomes: dict[Any, Any] = field(default_factory=dict, init=False, compare=False, repr=False)
+    mistakes: dict[str, str] = field(default_factory=dict, init=False, compare=False, repr=False)
 
     def pools_by_node(self) -> Mapping[str | None, _Pools]:
         """Return the pools by the name of each node that one of their slices names.
@@ -234,7 +234,7 @@ def read_cluster(
         tuple(by_kind.get("Node", [])),
         tuple(by_kind.get("ResourceClaimTemplate", [])),
         tuple(by_kind.get("Pod", [])),
-        _server=server,
+        server=server,
     )
 
 
@@ -302,7 +302,7 @@ def _pod(obj: Mapping[str, Any]) -> Pod:
         is_created=bool(metadata.get("uid")) and obj["kind"] == "Pod",
         is_starting=status.get("phase") == "Pending" and bool(spec.get("nodeName")),
         unscheduled=next((str(item.get("message") or item["reason"]) for item in waiting), ""),
-        _limits={} if is_decided else _extended.counts(spec),
+        limits={} if is_decided else _extended.counts(spec),
     )
 
 

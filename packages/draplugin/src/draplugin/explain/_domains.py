@@ -22,7 +22,7 @@ from draplugin.cel._ast import Call, Ident, Literal, Node, Select, children
 from draplugin.cel._environment import environment
 from draplugin.cel._lexer import KEYWORDS, Source, Token, tokenize
 from draplugin.cel._parser import parse
-from draplugin.cel._program import _deep_recursion
+from draplugin.cel._program import deep_recursion
 
 from . import _guards as guards
 from .spelling import Correction, installed
@@ -107,7 +107,7 @@ def _parsed(expression: str) -> tuple[Node | None, tuple[_Mistake, ...]]:
     """Return the tree of an expression and its mistakes; the tree is None for a syntax error."""
     source = Source(expression)
     try:
-        with _deep_recursion():
+        with deep_recursion():
             root = parse(source, environment(stored=True).macros)
     except CompileError:
         return None, ()
@@ -135,7 +135,7 @@ def _mistakes(root: Node, source: Source, issues: Sequence[Issue]) -> Iterator[_
     # The type of the result is an error without a position.
     if issues and (lookup := _lookup(root, {})):
         yield _Mistake(lookup)
-    for node, names in guards._with_names(root):
+    for node, names in guards.with_names(root):
         if _is_test(node) and (lookup := _lookup(node, names)):
             yield _Mistake(lookup)
         for child in children(node):
@@ -182,7 +182,7 @@ def _drivers(root: Node, others: Iterable[str]) -> set[str]:
     """Return the names that the selectors compare with `device.driver` for equality."""
     roots = filter(None, [root, *(_parsed(other)[0] for other in others)])
     drivers = set()
-    for node, names in (pair for tree in roots for pair in guards._with_names(tree)):
+    for node, names in (pair for tree in roots for pair in guards.with_names(tree)):
         match node:
             case Call("_==_", [read, Literal(str(name))] | [Literal(str(name)), read]):
                 if guards.path_of(read, names) == "device.driver":

@@ -34,10 +34,10 @@ def evictions(cluster: ClusterState, devices: Iterable[AllocatedDevice]) -> Iter
     """Yield an Eviction for each NoExecute taint on these devices that is not tolerated forever."""
     for result in devices:
         device_id = DeviceId.of(result)
-        device = _find_device(cluster, device_id)
+        device = find_device(cluster, device_id)
         if device:
             for taint in device.taints:
-                seconds = _tolerated_seconds(taint, result.tolerations, cluster._server)
+                seconds = _tolerated_seconds(taint, result.tolerations, cluster.server)
                 if taint.effect == "NoExecute" and seconds is not None:
                     yield Eviction(result.request, str(device_id), taint_text(taint), seconds)
 
@@ -54,7 +54,7 @@ def _tolerated_seconds(
     return min((max(toleration.toleration_seconds or 0, 0) for toleration in matching), default=0)
 
 
-def _find_device(cluster: ClusterState, device_id: DeviceId) -> Device | None:
+def find_device(cluster: ClusterState, device_id: DeviceId) -> Device | None:
     specs = [
         resource_slice.spec
         for resource_slice in cluster.slices

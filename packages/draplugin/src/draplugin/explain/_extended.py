@@ -15,7 +15,7 @@ from typing import Any
 from draplugin.api import DeviceClass, ResourceClaim, read
 from draplugin.api import _quantity as quantity
 
-from ._workloads import _IMPLICIT, items_at, mapping_at
+from ._workloads import IMPLICIT, items_at, mapping_at
 
 _ANNOTATION = "resource.kubernetes.io/extended-resource-claim"
 
@@ -60,7 +60,7 @@ def claim_for(
         device_class.spec.extended_resource_name: device_class.metadata.name
         for device_class in ordered
     }
-    served |= {name: name.removeprefix(_IMPLICIT) for name in wanted if name.startswith(_IMPLICIT)}
+    served |= {name: name.removeprefix(IMPLICIT) for name in wanted if name.startswith(IMPLICIT)}
     requests = [
         {
             "name": name.replace("/", "-"),

@@ -39,7 +39,7 @@ def names_read(root: Node) -> list[tuple[str, str, str]]:
 
 
 def _paths(root: Node) -> Iterator[str]:
-    for node, names in _with_names(root):
+    for node, names in with_names(root):
         path = path_of(node, names)
         if path is None and isinstance(node, Call) and node.function in ("_?._", "_[?_]"):
             path = path_of(replace(node, function="_[_]"), names)
@@ -47,7 +47,7 @@ def _paths(root: Node) -> Iterator[str]:
             yield path
 
 
-def _with_names(root: Node) -> Iterator[tuple[Node, Names]]:
+def with_names(root: Node) -> Iterator[tuple[Node, Names]]:
     """Yield every node of a tree, with the names that `cel.bind` defines there."""
     stack: list[tuple[Node, Names]] = [(root, {})]
     while stack:

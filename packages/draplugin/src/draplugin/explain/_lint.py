@@ -250,7 +250,7 @@ def _workload_warnings(obj: Mapping[str, Any], context: Context) -> Iterator[Cau
         if (value.metadata.namespace or "default") == namespace:
             known.setdefault(value.kind, set()).add(value.metadata.name)
     yield from workloads.claim_warnings(obj, known)
-    for path, name in workloads._limited_classes(obj):
+    for path, name in workloads.limited_classes(obj):
         yield from _check_extended(path, context.cluster.class_selectors(name))
     devices, _ = context._about_devices()
     for path, name, pods in workloads.surge_claims(obj):

@@ -95,7 +95,7 @@ def obstacles(
         )
 
 
-def _unscheduled(cluster: ClusterState, claim: ResourceClaim, pod: Pod | None) -> Obstacle | None:
+def unscheduled(cluster: ClusterState, claim: ResourceClaim, pod: Pod | None) -> Obstacle | None:
     """Return that the scheduler has refused the pod, if the pod's status says so.
 
     Without `pod`, the pods that wait for the claim are considered.

@@ -8,19 +8,19 @@ from dataclasses import replace
 from draplugin.api import ResourceClaim
 from draplugin.api.claim import AllocationResult, DeviceAllocationResult
 
-from ._advice import _SMALLER_SEARCH
-from ._allocator import _GAVE_UP, _StepLimitError, allocate
+from ._advice import SMALLER_SEARCH
+from ._allocator import GAVE_UP, StepLimitError, allocate
 from ._cluster import ClusterState, Node, Pod
-from ._pools import _distinct_nodes
+from ._pools import distinct_nodes
 from ._reach import may_select
 from ._report import (
     Explanation,
-    _simulate,
-    _succeeds,
-    _undecided,
-    _unless_unscheduled,
     candidate_nodes,
     class_names,
+    simulate,
+    succeeds,
+    undecided_summary,
+    unless_unscheduled,
 )
 
 _EXPLAINED_SEPARATELY = (
@@ -39,19 +39,19 @@ def explain_pod(
     nodes = candidate_nodes(cluster, pod)
     usable = (node for node in nodes if all(_can_use(cluster, claim, node) for claim in claims))
     undecided = None
-    for node in _distinct_nodes(cluster, usable):
+    for node in distinct_nodes(cluster, usable):
         try:
             states = _allocate_in_order(cluster, claims, node)
-        except _StepLimitError:
+        except StepLimitError:
             undecided = undecided or node
             continue
         if states is not None:
             return [
-                _unless_unscheduled(cluster, claim, pod, _simulate(state, claim, pod, [node]))
+                unless_unscheduled(cluster, claim, pod, simulate(state, claim, pod, [node]))
                 for state, claim in zip(states, claims, strict=True)
             ]
-    explanations = [_simulate(cluster, claim, pod, nodes) for claim in claims]
-    if all(map(_succeeds, explanations)):
+    explanations = [simulate(cluster, claim, pod, nodes) for claim in claims]
+    if all(map(succeeds, explanations)):
         explanations = [_without_common_node(alone, undecided) for alone in explanations]
     if len(explanations) == 1 or undecided:
         return explanations
@@ -65,8 +65,8 @@ def _without_common_node(explanation: Explanation, undecided: Node | None) -> Ex
     if explanation.verdict == "allocated":
         return explanation
     if undecided is not None:
-        summary = _undecided(undecided)
-        return replace(explanation, verdict="error", summary=summary, change=_SMALLER_SEARCH)
+        summary = undecided_summary(undecided)
+        return replace(explanation, verdict="error", summary=summary, change=SMALLER_SEARCH)
     summary = "cannot be allocated on the same node as the pod's other claims"
     change = "request devices that are available on the same node"
     return replace(explanation, verdict="waiting", summary=summary, change=change)
@@ -83,7 +83,7 @@ def _allocate_in_order(
 ) -> list[ClusterState] | None:
     """Return the cluster state before each allocation, or None if the node lacks devices.
 
-    Raises _StepLimitError.
+    Raises StepLimitError.
     """
     states = []
     for claim in claims:
@@ -93,8 +93,8 @@ def _allocate_in_order(
         if not class_names(claim) <= cluster.classes.keys():
             return None
         outcome = allocate(cluster, claim, node)
-        if outcome.error == _GAVE_UP:
-            raise _StepLimitError
+        if outcome.error == GAVE_UP:
+            raise StepLimitError
         if outcome.devices is None:
             return None
         if claim is claims[-1]:

@@ -56,7 +56,7 @@ def pools(cluster: ClusterState, node: Node) -> list[Pool]:
     return sorted(accessible, key=lambda pool: (_has_binding(pool), pool.driver, pool.name))
 
 
-def _view(node_pools: Iterable[Pool]) -> Hashable:
+def pool_view(node_pools: Iterable[Pool]) -> Hashable:
     """Return a key that is equal for nodes that can access the same devices."""
     return tuple(
         (
@@ -67,11 +67,11 @@ def _view(node_pools: Iterable[Pool]) -> Hashable:
     )
 
 
-def _distinct_nodes(cluster: ClusterState, nodes: Iterable[Node]) -> Iterator[Node]:
+def distinct_nodes(cluster: ClusterState, nodes: Iterable[Node]) -> Iterator[Node]:
     """Yield the nodes, without those that access the same devices as an earlier node."""
     seen = set()
     for node in nodes:
-        view = _view(pools(cluster, node))
+        view = pool_view(pools(cluster, node))
         if view not in seen:
             seen.add(view)
             yield node

@@ -15,7 +15,7 @@ from . import _advice as advice
 from . import _allocator as allocator
 from . import _placement as placement
 from . import _reach
-from ._allocator import _GAVE_UP, Outcome, allocate
+from ._allocator import GAVE_UP, Outcome, allocate
 from ._cluster import ClusterState, Node, Pod, claim_key
 from ._configuration import expected_configuration, stored_configuration
 from ._eviction import Eviction, evictions
@@ -93,14 +93,14 @@ def explain_on(
     cluster: ClusterState, claim: ResourceClaim, pod: Pod | None, nodes: Sequence[Node]
 ) -> Explanation:
     """Explain the allocation of a claim on these nodes."""
-    return _unless_unscheduled(cluster, claim, pod, _simulate(cluster, claim, pod, nodes))
+    return unless_unscheduled(cluster, claim, pod, simulate(cluster, claim, pod, nodes))
 
 
-def _unless_unscheduled(
+def unless_unscheduled(
     cluster: ClusterState, claim: ResourceClaim, pod: Pod | None, explanation: Explanation
 ) -> Explanation:
     """Withdraw a success if the scheduler, which knows more causes, has refused the pod."""
-    obstacle = placement._unscheduled(cluster, claim, pod) if _succeeds(explanation) else None
+    obstacle = placement.unscheduled(cluster, claim, pod) if succeeds(explanation) else None
     if obstacle is None:
         return explanation
     summary = f"{explanation.summary}; but {obstacle.reason}"
@@ -112,11 +112,11 @@ def _unless_unscheduled(
     return replace(explanation, verdict="waiting", summary=summary, change=obstacle.change, node="")
 
 
-def _succeeds(explanation: Explanation) -> bool:
+def succeeds(explanation: Explanation) -> bool:
     return explanation.verdict in ("allocated", "possible")
 
 
-def _simulate(
+def simulate(
     cluster: ClusterState, claim: ResourceClaim, pod: Pod | None, nodes: Sequence[Node]
 ) -> Explanation:
     """Explain an allocation from the objects alone, whatever the scheduler has decided."""
@@ -209,7 +209,7 @@ def _explain_outcomes(
 ) -> Explanation:
     change = advice.advise(cluster, claim, tuple(outcomes.values()), rows)
     failed = (outcome for outcome in outcomes.values() if outcome.error)
-    aborted = min(failed, key=lambda outcome: outcome.error == _GAVE_UP, default=None)
+    aborted = min(failed, key=lambda outcome: outcome.error == GAVE_UP, default=None)
     possible = next((outcome for outcome in outcomes.values() if outcome.devices is not None), None)
     if aborted is not None or possible is None:
         verdict = "waiting" if aborted is None else "error"
@@ -232,16 +232,16 @@ def _explain_outcomes(
     )
 
 
-def _undecided(node: Node) -> str:
+def undecided_summary(node: Node) -> str:
     return (
         f"may or may not be allocated: explain gave up on node {node.name} at its limit of"
-        f" {allocator._MAX_STEPS:,} steps, because {_GAVE_UP}; the scheduler may time out too"
+        f" {allocator.MAX_STEPS:,} steps, because {GAVE_UP}; the scheduler may time out too"
     )
 
 
 def _refusal(outcomes: Mapping[str, Outcome], aborted: Outcome | None) -> str:
-    if aborted is not None and aborted.error == _GAVE_UP:
-        return _undecided(aborted.node)
+    if aborted is not None and aborted.error == GAVE_UP:
+        return undecided_summary(aborted.node)
     if aborted is not None:
         node = aborted.node.name
         return f"cannot be allocated: the scheduler aborts on node {node}: {aborted.error}"

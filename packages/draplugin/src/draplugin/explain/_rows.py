@@ -12,14 +12,14 @@ from draplugin.api.claim import RequestSpec
 from ._allocator import Outcome
 from ._cluster import ClusterState, Node
 from ._matching import DeviceId, SelectorResult, Status, untolerated_taint
-from ._pools import OfferedDevice, _distinct_nodes, pools
+from ._pools import OfferedDevice, distinct_nodes, pools
 from ._usage import (
     Counters,
     Usage,
-    _required,
     available_counters,
     consumed_counters,
     has_capacity,
+    required_on_server,
 )
 
 
@@ -49,7 +49,7 @@ def device_rows(
     `outcomes` maps each node name to the result of the allocation on that node.
     """
     usage = Usage.of(other for other in cluster.claims if other is not claim)
-    distinct = {node.name for node in _distinct_nodes(cluster, nodes)}
+    distinct = {node.name for node in distinct_nodes(cluster, nodes)}
     for option in claim.spec.devices.options:
         # A device is listed only for the first node, and again for each node that chooses it.
         seen: set[DeviceId] = set()
@@ -104,7 +104,7 @@ def _examine(
     if taint:
         return Status.TAINTED, taint, ""
     try:
-        required = _required(cluster, offered, spec)
+        required = required_on_server(cluster, offered, spec)
         if required is None:
             return Status.TOO_SMALL, "does not have the requested capacities", ""
         if not has_capacity(offered.device, required, usage.consumed.get(offered.id, {})):

@@ -14,7 +14,7 @@ _SYMPTOMS = frozenset({"UnguardedRead", "EvaluationFailed", "NoMatch", "NoDriver
 
 def mistake_in(cluster: ClusterState, expression: str) -> str:
     """Return the first mistake that lint finds in a selector, as one line, or an empty string."""
-    if expression not in cluster._mistakes:
+    if expression not in cluster.mistakes:
         device_class = {
             "apiVersion": f"{GROUP}/v1",
             "kind": "DeviceClass",
@@ -24,5 +24,5 @@ def mistake_in(cluster: ClusterState, expression: str) -> str:
         report = lint(device_class, Context(cluster=cluster))
         causes = (*report.errors, *report.warnings)
         message = next((cause.message for cause in causes if cause.reason not in _SYMPTOMS), "")
-        cluster._mistakes[expression] = " ".join(map(str.strip, message.splitlines()))
-    return cluster._mistakes[expression]
+        cluster.mistakes[expression] = " ".join(map(str.strip, message.splitlines()))
+    return cluster.mistakes[expression]

@@ -93,7 +93,7 @@ def _as_published(
 
     From 1.38 on, `vfs` and `DRIVER/vfs` are the same capacity (`resolveCapacityRequests`).
     """
-    if spec.capacity is None or cluster._server < (1, 38):
+    if spec.capacity is None or cluster.server < (1, 38):
         return spec
     published = {name.removeprefix(f"{driver}/"): name for name in sorted(device.capacity, key=len)}
     requests: dict[str, QuantityText] = {}
@@ -105,11 +105,13 @@ def _as_published(
     return replace(spec, capacity=CapacityRequirements(requests))
 
 
-def _required(cluster: ClusterState, offered: OfferedDevice, spec: RequestSpec) -> Amounts | None:
+def required_on_server(
+    cluster: ClusterState, offered: OfferedDevice, spec: RequestSpec
+) -> Amounts | None:
     """Return `required_capacity` by the rules of the cluster's version."""
     device = offered.device
     spec = _as_published(cluster, offered.id.driver, device, spec)
-    if cluster._server < (1, 38) or not getattr(spec, "admin_access", None):
+    if cluster.server < (1, 38) or not getattr(spec, "admin_access", None):
         return required_capacity(device, spec)
     # Admin access consumes nothing, and ignores the request policy (`cmpRequestOverCapacity`).
     requested = spec.capacity.requests if spec.capacity else {}

@@ -19,7 +19,7 @@ POD_SPECS: dict[str, tuple[str, ...]] = {
 }
 # A container can request any class in resources.limits as this prefix plus the class name, even if
 # the class has no extendedResourceName.
-_IMPLICIT = "deviceclass.resource.kubernetes.io/"
+IMPLICIT = "deviceclass.resource.kubernetes.io/"
 _CONTAINERS = ("initContainers", "containers")
 _TEMPLATE = "ResourceClaimTemplate"
 _REFERENCES = {"resourceClaimName": "ResourceClaim", "resourceClaimTemplateName": _TEMPLATE}
@@ -30,7 +30,7 @@ def uses_claims(obj: Mapping[str, Any]) -> bool:
     spec = mapping_at(obj, *POD_SPECS.get(str(obj.get("kind")), ("-",)))
     if spec.get("resourceClaims") or any(_container_claims(spec)):
         return True
-    return bool(spec) and (any(_annotated(obj)) or any(_limited_classes(obj)))
+    return bool(spec) and (any(_annotated(obj)) or any(limited_classes(obj)))
 
 
 def _annotated(obj: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
@@ -43,14 +43,14 @@ def _annotated(obj: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
                 yield f"{'.'.join(steps)}[{driver.claim_annotation}]", str(name)
 
 
-def _limited_classes(obj: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+def limited_classes(obj: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
     """Yield the path and the name of each DeviceClass that a container requests in its limits."""
     path, spec = _pod_spec(obj)
     for group in _CONTAINERS:
         for index, container in enumerate(items_at(spec, group)):
             for name in map(str, mapping_at(container, "resources", "limits")):
-                if name.startswith(_IMPLICIT):
-                    yield f"{path}.{group}[{index}].resources.limits", name.removeprefix(_IMPLICIT)
+                if name.startswith(IMPLICIT):
+                    yield f"{path}.{group}[{index}].resources.limits", name.removeprefix(IMPLICIT)
 
 
 def claim_errors(obj: Mapping[str, Any]) -> Iterator[Cause]:

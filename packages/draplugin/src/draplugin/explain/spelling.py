@@ -116,7 +116,7 @@ class Correction:
     expression: str
 
     def __str__(self) -> str:
-        return f"{'; '.join(self.reasons)}; write: {_one_line(self.expression)}"
+        return f"{'; '.join(self.reasons)}; write: {one_line(self.expression)}"
 
 
 def correct_selector(expression: str, known: Known) -> Correction | None:
@@ -133,7 +133,7 @@ def correct_selector(expression: str, known: Known) -> Correction | None:
     return Correction(tuple(dict.fromkeys(reversed(reasons))), corrected) if is_valid else None
 
 
-def _one_line(expression: str) -> str:
+def one_line(expression: str) -> str:
     """Return a CEL expression as one printable line without comments.
 
     The strings in the expression keep their values.
@@ -162,7 +162,7 @@ def compared(expression: str) -> list[tuple[str, Literal]]:
         root = compile_stored(expression).root
     except (CompileError, UnavailableError):
         return []
-    pairs = (pair for node, names in guards._with_names(root) for pair in _compared(node, names))
+    pairs = (pair for node, names in guards.with_names(root) for pair in _compared(node, names))
     return list({id(pair[1]): pair for pair in pairs}.values())
 
 

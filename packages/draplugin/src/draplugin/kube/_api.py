@@ -117,7 +117,7 @@ class Api:
 
         Both clients share their connections, so close only the original client.
         """
-        return Api(self._transport._impersonating(user), manager=self.manager, timeout=self.timeout)
+        return Api(self._transport.impersonating(user), manager=self.manager, timeout=self.timeout)
 
     async def __aenter__(self) -> Api:
         return self

@@ -94,7 +94,7 @@ class Transport:
         # A watch occupies its connection for minutes.
         self._watches = aiohttp.ClientSession(connector=_connector(proxy), headers=headers)
 
-    def _impersonating(self, user: str) -> Transport:
+    def impersonating(self, user: str) -> Transport:
         """Return a transport that shares these connections and impersonates `user`."""
         other = copy.copy(self)
         other._credentials = _Impersonation(self._credentials, user)

@@ -39,7 +39,7 @@ def check_request_policy(field: Field, policy: CapacityRequestPolicy, capacity: 
             field.add(INVALID, str(error))
 
 
-def _check_not_negative(field: Field, text: str) -> None:
+def check_not_negative(field: Field, text: str) -> None:
     """Validate a counter or a requested amount, which may be negative only before 1.38."""
     with suppress(QuantityError):
         if field.server >= (1, 38) and amount(text) < 0:

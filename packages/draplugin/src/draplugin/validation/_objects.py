@@ -16,7 +16,7 @@ from draplugin.api._formats import key_problems, label_problems, subdomain_probl
 from draplugin.api.claim import DeviceClaimConfiguration, ResourceClaim, ResourceClaimTemplate
 
 from . import _devices as devices
-from ._capacity import _check_not_negative
+from ._capacity import check_not_negative
 from ._findings import FORBIDDEN, INVALID, REQUIRED, TOO_MANY, UNSUPPORTED, Field
 from ._names import (
     check_driver_name,
@@ -148,7 +148,7 @@ def _check_capacity_requests(field: Field, requests: Mapping[str, str]) -> None:
         field.add(TOO_MANY, f"must have at most {_MAX_CAPACITIES} items", declarative=True)
         return
     for name, text in requests.items():
-        _check_not_negative(field.at(f"[{name}]"), text)
+        check_not_negative(field.at(f"[{name}]"), text)
 
 
 def _check_allocation_mode(field: Field, mode: str, count: int) -> None:

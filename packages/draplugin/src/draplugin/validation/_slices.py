@@ -22,7 +22,7 @@ from draplugin.api.slice import (
     ResourceSliceSpec,
 )
 
-from ._capacity import _check_not_negative, check_request_policy
+from ._capacity import check_not_negative, check_request_policy
 from ._devices import check_effect, check_node_selector
 from ._findings import FORBIDDEN, INVALID, REQUIRED, TOO_LONG, TOO_MANY, UNSUPPORTED, Field
 from ._names import check_driver_name, check_metadata, check_qualified_name
@@ -244,7 +244,7 @@ def _check_counters(field: Field, name: str, value: str, counters: Mapping[str, 
             hint = "valueFrom needs the feature gate DRASharedConsumableCapacity"
             text = f"must have a value; {hint}"
             field.at("counters", f"[{counter}]").add(INVALID, text, declarative=True)
-        _check_not_negative(field.at("counters", f"[{counter}]", "value"), amount.value)
+        check_not_negative(field.at("counters", f"[{counter}]", "value"), amount.value)
     if len(counters) > _MAX_COUNTERS:
         field.at("counters").add(TOO_MANY, f"must have at most {_MAX_COUNTERS} items")
         return

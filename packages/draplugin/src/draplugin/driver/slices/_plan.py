@@ -38,9 +38,9 @@ class Pool:
     prefix: str = ""
     _: KW_ONLY
     # A pool without a node and without a selector is for all nodes.
-    _selector: NodeSelector | None = field(default=None, repr=False)
-    _owner: str = field(default="", repr=False)
-    _deleted_with: tuple[Resource, str] | None = field(default=None, repr=False)
+    selector: NodeSelector | None = field(default=None, repr=False)
+    owner: str = field(default="", repr=False)
+    deleted_with: tuple[Resource, str] | None = field(default=None, repr=False)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "name", self.name or self.node)
@@ -50,13 +50,13 @@ class Pool:
         """Return the name of a slice: `<prefix>` for index 0, `<prefix>-2` for index 1."""
         return self.prefix + (f"-{index + 1}" if index else "")
 
-    def _parent(self) -> tuple[Resource, str] | None:
+    def parent(self) -> tuple[Resource, str] | None:
         """Return the object together with which the garbage collector deletes the slices."""
-        return (NODES, self.node) if self.node else self._deleted_with
+        return (NODES, self.node) if self.node else self.deleted_with
 
-    def _references(self, uid: str | None) -> list[Object]:
+    def references(self, uid: str | None) -> list[Object]:
         """Return the owner references of the slices, if the parent has this UID."""
-        parent = self._parent()
+        parent = self.parent()
         if not parent or not uid:
             return []
         resource, name = parent
@@ -67,7 +67,7 @@ class Pool:
         """Return the field of a slice's spec that says which nodes can use the devices."""
         if self.node:
             return {"nodeName": self.node}
-        return {"nodeSelector": encode(self._selector)} if self._selector else {"allNodes": True}
+        return {"nodeSelector": encode(self.selector)} if self.selector else {"allNodes": True}
 
 
 @dataclass(frozen=True, slots=True)
@@ -175,7 +175,7 @@ def slice_object(
 ) -> Object:
     """Return a ResourceSlice; an update keeps the other metadata of `base`, the stored slice."""
     metadata = dict(base["metadata"]) if base else {"name": name}
-    if references := pool._references(owner_uid):
+    if references := pool.references(owner_uid):
         metadata["ownerReferences"] = references
     body = {
         "apiVersion": RESOURCESLICES.api_version,
@@ -188,7 +188,7 @@ def slice_object(
             "devices": list(devices),
         },
     }
-    return with_owner(body, pool._owner) if pool._owner else body
+    return with_owner(body, pool.owner) if pool.owner else body
 
 
 def devices_of(devices: Sequence[Device], current: Iterable[Object]) -> list[Object]:

@@ -185,9 +185,9 @@ class PoolPublisher(BackgroundTask):
             node,
             name,
             prefix,
-            _selector=_selector(pool.node_selector),
-            _owner=self._scope.owner,
-            _deleted_with=self._deleted_with,
+            selector=_selector(pool.node_selector),
+            owner=self._scope.owner,
+            deleted_with=self._deleted_with,
         )
 
 

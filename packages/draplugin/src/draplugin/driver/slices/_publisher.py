@@ -192,7 +192,7 @@ class _PoolWriter(BackgroundTask):
     async def _answer(self) -> None:
         """Tell a publisher that has asked about the pool's slices that they are in use."""
         for slice_ in filter(is_asked, self._of_pool(self._scope.watch.items.values())):
-            references = self.pool._references(await self._owner())
+            references = self.pool.references(await self._owner())
             await self._replace_metadata(with_answer(slice_, references))
 
     async def _replace_metadata(self, body: Object) -> None:
@@ -363,7 +363,7 @@ class _PoolWriter(BackgroundTask):
 
     async def _owner(self) -> str | None:
         """Return the UID for the owner reference of the slices, or None if they get none."""
-        parent = self.pool._parent()
+        parent = self.pool.parent()
         return await self._scope.uid(*parent) if parent else None
 
     def _on_change(self, change: Change) -> None:
@@ -378,7 +378,7 @@ class _PoolWriter(BackgroundTask):
     def _deleted_by_others(self) -> None:
         # The object in the owner reference may have been replaced, and the garbage collector
         # deletes every slice that refers to the old one, so the UID is read again.
-        if parent := self.pool._parent():
+        if parent := self.pool.parent():
             self._scope.forget_uid(*parent)
         now = asyncio.get_running_loop().time()
         if now - self._recreated_at > RECREATE_RESET:

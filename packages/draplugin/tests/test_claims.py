@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from draplugin import Allocation, ClaimRef, OpaqueConfig, Refused, Taint, Toleration
 from draplugin.api._codec import QuantityText
-from draplugin.driver.claims import ambiguous_classes, check, from_object, with_class_requests
+from draplugin.driver._claims import ambiguous_classes, check, from_object, with_class_requests
 from draplugin.parameters import configs_for
 
 from .builders import DRIVER, NODE, claim_object, ref

@@ -6,6 +6,7 @@ import subprocess
 
 import pytest
 from draplugin.api import _files as files
+from draplugin.api._text import FileError, read_text
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -70,8 +71,8 @@ JOINED = [
 
 def own(data):
     try:
-        found = list(files.read_documents(files.read_text(io.BytesIO(data))))
-    except files.FileError:
+        found = list(files.read_documents(read_text(io.BytesIO(data))))
+    except FileError:
         return None
     return None if any(it.problem for it in found) else [it.object for it in found]
 

@@ -27,11 +27,11 @@ from draplugin import (
     SlicePublisher,
     cdi,
 )
+from draplugin.driver import _claims as claims
 from draplugin.driver import _claimservice as claimservice
 from draplugin.driver import _overlap as overlap
 from draplugin.driver import _plugin as plugin
 from draplugin.driver import _wire as wire
-from draplugin.driver import claims
 from draplugin.driver._claimservice import ClaimService
 from draplugin.driver._model import PreparedClaim
 from draplugin.driver.slices._plan import Plan

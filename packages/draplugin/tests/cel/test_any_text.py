@@ -1,7 +1,7 @@
 """Whatever a user writes, a selector gives a result or one of its three errors."""
 
 from draplugin.explain._matching import evaluate
-from draplugin.explain.spelling import Known, correct_selector
+from draplugin.explain._misspellings import Known, correct_selector
 from hypothesis import given
 from hypothesis import strategies as st
 

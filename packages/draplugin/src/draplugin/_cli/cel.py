@@ -13,8 +13,8 @@ from pathlib import Path
 from typing import Any
 
 from draplugin import cel
-from draplugin.api import _files as files
 from draplugin.api._files import Document, read_documents
+from draplugin.api._text import MAX_BYTES, FileError, read_text
 from draplugin.explain._domains import domain_hint
 from draplugin.validation._slices import LIST_KINDS, LISTS_SINCE
 
@@ -115,12 +115,12 @@ def _queries(options: argparse.Namespace) -> Iterator[Mapping[str, Any]]:
 def _lines() -> Iterator[str]:
     """Yield the lines of standard input as they arrive. UTF-16 input is read to its end first."""
     stream = common.standard_input()
-    while line := stream.readline(files.MAX_BYTES + 1):
+    while line := stream.readline(MAX_BYTES + 1):
         if line.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-            line += stream.read(files.MAX_BYTES)
+            line += stream.read(MAX_BYTES)
         try:
-            yield from files.read_text(io.BytesIO(line)).removesuffix("\n").split("\n")
-        except files.FileError as error:
+            yield from read_text(io.BytesIO(line)).removesuffix("\n").split("\n")
+        except FileError as error:
             raise UsageError(f"a line of standard input: {error}") from None
 
 

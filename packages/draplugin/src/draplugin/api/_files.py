@@ -6,28 +6,22 @@ wins. The rules are from k8s.io/apimachinery pkg/util/yaml and k8s.io/cli-runtim
 
 from __future__ import annotations
 
-import codecs
 import json
 import math
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from typing import IO, Any
+from typing import Any
 
 from . import _yaml
 from ._codec import json_type
+from ._text import FileError
 from ._yaml import MAX_DEPTH, Parsed, YamlError
 
-#: The maximum size of a file. For comparison, the slices of 1,000 nodes take about 10 MB.
-MAX_BYTES = 64 * 2**20
 _SEPARATOR = re.compile(r"^---(.*)\n?", re.MULTILINE)
 _SPACE = re.compile(r"[ \t\r\n]*")
 _LINE_END = re.compile(r"[ \t\r]*\n")
 _SURROGATE = re.compile("[\ud800-\udfff]")
-
-
-class FileError(ValueError):
-    """The text is not valid YAML or JSON, or contains something other than objects."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,21 +37,6 @@ class Document:
     problem: str = ""
     duplicates: tuple[tuple[str, int], ...] = ()
     has_ignored_rest: bool = field(default=False, repr=False, compare=False)
-
-
-def read_text(file: IO[bytes]) -> str:
-    """Read a file as UTF-8, or as UTF-16 if it begins with that byte order mark.
-
-    Raises FileError if the file is too large or is not text.
-    """
-    data = file.read(MAX_BYTES + 1)
-    if len(data) > MAX_BYTES:
-        raise FileError(f"has more than {MAX_BYTES >> 20} MiB")
-    is_wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    text = data.decode("utf-16" if is_wide else "utf-8-sig", "replace")
-    if "\0" in text:
-        raise FileError("is not a text file in UTF-8 or UTF-16")
-    return text
 
 
 def read_documents(text: str, file: str = "") -> Iterator[Document]:

@@ -42,20 +42,22 @@ class Selector:
         `device` is a mapping as in a ResourceSlice, with the additional key `driver`. Raises
         `EvaluationError` or `AbortedError` if the scheduler would abort the allocation.
         """
-        return self._matches(device, Meter(COST_LIMIT))
+        return matches_metered(self, device, Meter(COST_LIMIT))
 
-    def _matches(self, device: Mapping[str, Any] | Map, meter: Meter) -> bool:
-        with deep_recursion():
-            value = device if isinstance(device, Map) else device_value(device)
-            try:
-                result = evaluate(self.root, Frame(meter, {"device": value}))
-            except RecursionError:
-                # A variable of `cel.bind` is evaluated where it is first read, so the depths of
-                # variables that read each other add up. It takes more than LENGTH_LIMIT bytes.
-                raise AbortedError("the variables of cel.bind are nested too deeply") from None
-        if not isinstance(result, bool):
-            raise EvaluationError(f"the result is of type {type_name(result)}, not bool")
-        return result
+
+def matches_metered(selector: Selector, device: Mapping[str, Any] | Map, meter: Meter) -> bool:
+    """Return whether the selector matches the device, and charge the cost to `meter`."""
+    with deep_recursion():
+        value = device if isinstance(device, Map) else device_value(device)
+        try:
+            result = evaluate(selector.root, Frame(meter, {"device": value}))
+        except RecursionError:
+            # A variable of `cel.bind` is evaluated where it is first read, so the depths of
+            # variables that read each other add up. It takes more than LENGTH_LIMIT bytes.
+            raise AbortedError("the variables of cel.bind are nested too deeply") from None
+    if not isinstance(result, bool):
+        raise EvaluationError(f"the result is of type {type_name(result)}, not bool")
+    return result
 
 
 @contextmanager

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from draplugin.kube import Object
+from draplugin.kube import RESOURCECLAIMS, Api, Object
 
+LABEL = "draplugin.invalid/conformance"
 Parameters = Mapping[str, Any] | Sequence[Mapping[str, Any] | None] | None
 
 
@@ -55,3 +56,8 @@ def allocation(node: str, results: Sequence[Object], blocks: Sequence[Object]) -
         },
         "nodeSelector": {"nodeSelectorTerms": [{"matchFields": [on_node]}]},
     }
+
+
+async def claims_of(admin: Api, namespace: str, node: str) -> list[Object]:
+    """Return the claims that the test on this node has created."""
+    return await admin.list(RESOURCECLAIMS, namespace, label_selector=f"{LABEL}={node}")

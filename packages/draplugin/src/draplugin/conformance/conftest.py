@@ -12,6 +12,7 @@ from draplugin.testing._apiserver import ApiServerNotFound, find_assets
 from draplugin.testing.fixtures import api_server, kubelet_root
 
 from . import _options
+from ._hardware.state import restoring_hardware
 from .harness import DriverFactory, Harness, start_harness
 
 __all__ = ["api_server", "harness", "kubeconfig", "kubelet_root", "make"]
@@ -57,5 +58,5 @@ async def harness(
         if isinstance(make, _options.DriverUnderTest):
             ready.hardware = make.hardware
             ready.parameters = make.parameters
-        async with ready._restoring_hardware():
+        async with restoring_hardware(ready):
             yield ready

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import copy
 import itertools
 import json
 import secrets
@@ -45,7 +44,6 @@ POLL = 0.05
 # The consumer for which test claims are reserved. It is not a pod, because a controller manager
 # removes the reservations of pods that do not exist.
 CONSUMER = {"apiGroup": "draplugin.invalid", "resource": "consumers", "name": "c", "uid": "c"}
-_LABEL = "draplugin.invalid/conformance"
 _WITHOUT_NODE = "spec.nodeName="
 _numbers = itertools.count(1)
 
@@ -189,7 +187,7 @@ class Harness:
             "metadata": {
                 "name": f"{self.node}-{next(_numbers)}",
                 "namespace": self.namespace,
-                "labels": {_LABEL: self.node},
+                "labels": {_claims.LABEL: self.node},
             },
             "spec": {
                 "devices": {"requests": list(map(_claims.request, requests)), "config": configs}
@@ -232,33 +230,6 @@ class Harness:
     def reboot(self) -> None:
         """Delete the CDI files, as a reboot does with /var/run. The kubelet's directory stays."""
         shutil.rmtree(self.environment.cdi_dir, ignore_errors=True)
-
-    def _hardware_state(self) -> object:
-        # The function can return the driver's own dictionary, which changes later.
-        return copy.deepcopy(self.hardware(self.environment)) if self.hardware else None
-
-    @contextlib.asynccontextmanager
-    async def _restoring_hardware(self) -> AsyncIterator[None]:
-        """Unprepare all claims at the end if the hardware has changed, and require its old state.
-
-        Many rules end with a prepared claim. The next test has a new node, on which the driver
-        would take the changed state of the hardware for the original one.
-        """
-        before = self._hardware_state()
-        yield
-        if self._hardware_state() == before:
-            return
-        await self.kubelet.restart()
-        async with self.running() as driver:
-            for claim in await _claims_of(self.admin, self.namespace, self.node):
-                ref = ClaimRef(self.namespace, claim["metadata"]["name"], uid_of(claim))
-                await self.kubelet.unprepare(driver, ref)
-        after = self._hardware_state()
-        if after != before:
-            raise AssertionError(
-                f"all claims of the test are unprepared, but the hardware is {after!r} instead of "
-                f"{before!r}; record each change with draplugin.UndoLog before you make it"
-            )
 
 
 @contextlib.asynccontextmanager
@@ -305,13 +276,9 @@ def _can_reach(node: str, labels: Mapping[str, str], spec: Object) -> bool:
     return selector.matches(node, labels)
 
 
-async def _claims_of(admin: Api, namespace: str, node: str) -> list[Object]:
-    return await admin.list(RESOURCECLAIMS, namespace, label_selector=f"{_LABEL}={node}")
-
-
 async def _delete_claims(admin: Api, namespace: str, node: str) -> None:
     """Delete the claims of a test, and the events that its driver has created."""
-    for claim in await _claims_of(admin, namespace, node):
+    for claim in await _claims.claims_of(admin, namespace, node):
         await admin.delete(RESOURCECLAIMS, claim["metadata"]["name"], namespace)
     for event in await admin.list(EVENTS, namespace, field_selector="regarding.kind=ResourceClaim"):
         if node in f"{event['regarding'].get('name')} {event.get('reportingInstance')}":

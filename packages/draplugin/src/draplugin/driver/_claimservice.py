@@ -22,8 +22,9 @@ from functools import partial
 
 from draplugin.kube import DEVICECLASSES, RESOURCECLAIMS, Api, ApiError, NotFound, Object
 
+from . import _claims as claims
 from . import _overlap as overlap
-from . import _variables, cdi, claims
+from . import _variables, cdi
 from ._claimqueue import ClaimQueue, ShuttingDown
 from ._files import in_thread
 from ._metrics import Recorder

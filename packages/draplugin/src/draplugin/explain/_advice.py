@@ -24,10 +24,10 @@ from ._allocator import GAVE_UP, MAX_DEVICES, Outcome, StepLimitError, would_fit
 from ._cluster import ClusterState, Node
 from ._eviction import Eviction, find_device
 from ._matching import DeviceId, Status, untolerated_taint
+from ._misspellings import Known, compared, installed, one_line
 from ._reach import collisions
 from ._rows import Row
 from ._selector_findings import mistake_in
-from .spelling import Known, compared, installed, one_line
 
 #: The advice for a claim that is allocated or can be.
 NO_CHANGE = "none"

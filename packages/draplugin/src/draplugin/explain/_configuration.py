@@ -29,7 +29,7 @@ def stored_configuration(claim: ResourceClaim, classes: Mapping[str, DeviceClass
     """Return the configuration of an allocated claim, with the requests of each block filled in.
 
     Servers before 1.35 store the block of a class without its requests. Like
-    `draplugin.driver.claims`, this function looks for the class that contains the block. If there
+    `draplugin.driver._claims`, this function looks for the class that contains the block. If there
     is none, the block is assigned to the classes that match no block, because they must have been
     changed since the allocation.
     """

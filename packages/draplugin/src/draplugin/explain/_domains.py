@@ -25,7 +25,7 @@ from draplugin.cel._parser import parse
 from draplugin.cel._program import deep_recursion
 
 from . import _guards as guards
-from .spelling import Correction, installed
+from ._misspellings import Correction, installed
 
 _GROUPS = {"device.attributes": "attributes", "device.capacity": "capacity"}
 _NOUNS = {"attributes": "an attribute", "capacity": "a capacity"}

@@ -33,8 +33,8 @@ from ._cluster import ClusterState, read_cluster
 from ._corrections import correct
 from ._domains import domain_hint
 from ._matching import evaluate, selector_input
+from ._misspellings import Known, correct_selector, installed, similar_name
 from ._reach import colliding_nodes, collision_text
-from .spelling import Known, correct_selector, installed, similar_name
 
 # The devices that selectors are evaluated on, as selectors see them, by `driver/pool/name`.
 _Devices = Mapping[str, Mapping[str, Any]]

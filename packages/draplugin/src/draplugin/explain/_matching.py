@@ -15,6 +15,7 @@ from draplugin.api.slice import Device, DeviceTaint
 from draplugin.cel import AbortedError, CompileError, EvaluationError, compile_stored
 from draplugin.cel._environment import COST_LIMIT
 from draplugin.cel._metering import Meter
+from draplugin.cel._program import matches_metered
 
 #: A device of a claim, as in the claim's status.
 AllocatedDevice = DeviceRequestAllocationResult
@@ -84,7 +85,7 @@ def evaluate(expression: str, device: Mapping[str, Any]) -> bool | str:
     """Return the selector's result, or the text of the error that would abort an allocation."""
     meter = Meter(COST_LIMIT)
     try:
-        return compile_stored(expression)._matches(device, meter)
+        return matches_metered(compile_stored(expression), device, meter)
     except CompileError as error:
         return f"does not compile: {error}"
     except (EvaluationError, AbortedError) as error:

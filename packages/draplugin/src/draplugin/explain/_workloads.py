@@ -8,7 +8,7 @@ from typing import Any
 from draplugin.api._yaml import dump
 from draplugin.validation import Cause
 
-from .spelling import installed
+from ._misspellings import installed
 
 _POD = ("spec", "template", "spec")
 #: The path of the pod's spec by kind.

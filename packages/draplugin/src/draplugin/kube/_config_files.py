@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from draplugin.api import _files as files
+from draplugin.api._text import read_text
 
 from ._errors import NotConfigured
 
@@ -85,7 +86,7 @@ def read_object(path: Path) -> Section:
     """Return the first object of a file, which may be empty."""
     try:
         with path.open("rb") as file:
-            document = next(files.read_documents(files.read_text(file)), files.Document("", 0))
+            document = next(files.read_documents(read_text(file)), files.Document("", 0))
     except (OSError, ValueError) as error:
         reason = getattr(error, "strerror", None) or error
         raise NotConfigured(

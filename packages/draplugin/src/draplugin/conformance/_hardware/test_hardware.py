@@ -16,6 +16,7 @@ from draplugin.testing import PrepareFailed
 
 from ..harness import Harness, eventually
 from .kill import FileHistory
+from .state import hardware_state
 
 pytestmark = [pytest.mark.asyncio, pytest.mark.timeout(180)]
 _Device = tuple[str, str]
@@ -37,7 +38,7 @@ async def test_unprepare_restores_the_hardware(harness: Harness) -> None:
 async def test_a_refused_claim_leaves_the_hardware_unchanged(harness: Harness) -> None:
     driver, devices = await _devices_that_change(harness)
     async with harness.running():
-        before = harness._hardware_state()
+        before = hardware_state(harness)
         published = await harness.devices()
 
         async def refuse(claim: ClaimRef, why: str) -> None:
@@ -45,7 +46,7 @@ async def test_a_refused_claim_leaves_the_hardware_unchanged(harness: Harness) -
             with contextlib.suppress(PrepareFailed):
                 await harness.kubelet.prepare(driver, claim)
             await harness.kubelet.unprepare(driver, claim)
-            assert harness._hardware_state() == before, (
+            assert hardware_state(harness) == before, (
                 f"the hardware stays changed after a claim {why}"
             )
 
@@ -64,11 +65,11 @@ async def test_a_refused_claim_leaves_the_hardware_unchanged(harness: Harness) -
 
 async def test_the_hardware_is_restored_after_a_kill_during_prepare(harness: Harness) -> None:
     async def kill(driver: str, claim: ClaimRef, *, pod_remains: bool) -> None:
-        history = FileHistory(harness.kubelet.root, harness._hardware_state)
+        history = FileHistory(harness.kubelet.root, partial(hardware_state, harness))
         async with harness.running():
             with history.recording():
                 await harness.kubelet.prepare(driver, claim)
-            prepared = harness._hardware_state()
+            prepared = hardware_state(harness)
             if history.is_empty:
                 await harness.kubelet.unprepare(driver, claim)
                 pytest.skip("a kill can be imitated only if the driver runs in pytest's process")
@@ -96,9 +97,9 @@ async def _check(
     """Run the `life` of a claim for some devices, and require that it restores the hardware."""
     driver, devices = await _devices_that_change(harness)
     for device in devices:
-        before = harness._hardware_state()
+        before = hardware_state(harness)
         await life(driver, await harness.create_claim(driver, device))
-        assert harness._hardware_state() == before, (
+        assert hardware_state(harness) == before, (
             f"after {what}, unprepare has not restored the hardware of {device[1]}; "
             "record each change with draplugin.UndoLog before you make it"
         )
@@ -112,13 +113,13 @@ async def _devices_that_change(harness: Harness) -> tuple[str, list[_Device]]:
     async with harness.running() as driver:
         devices = await eventually(harness.devices, "the driver published no device")
         for device in devices[:: max(1, len(devices) // _SAMPLE)]:
-            before = harness._hardware_state()
+            before = hardware_state(harness)
             claim = await harness.create_claim(driver, device)
             await harness.kubelet.prepare(driver, claim)
-            if harness._hardware_state() != before:
+            if hardware_state(harness) != before:
                 changing.append(device)
             await harness.kubelet.unprepare(driver, claim)
-            assert harness._hardware_state() == before, f"unprepare has not restored {device[1]}"
+            assert hardware_state(harness) == before, f"unprepare has not restored {device[1]}"
     if not changing:
         pytest.skip(
             "prepare has not changed what --driver-hardware reports. Either the driver needs "

@@ -22,7 +22,7 @@ from .._model import Device
 from ._cleanup import Cleanup
 from ._objects import Counters, own_device
 from ._plan import Pool
-from ._publisher import Publication, _PoolWriter
+from ._publisher import PoolWriter, Publication
 from ._scope import Scope
 from ._sharing import checked_counters
 
@@ -99,7 +99,7 @@ class PoolPublisher(BackgroundTask):
         self._max_devices = max_devices
         self._scope = Scope(api, driver, node or "", owner or "")
         # The writer of a removed pool stays until it has deleted the pool's slices.
-        self._writers: dict[str, _PoolWriter] = {}
+        self._writers: dict[str, PoolWriter] = {}
         self._wake = asyncio.Event()
         self._totals = _Totals(recorder or Recorder(), self._writers, self._wake.set)
         self._cleanup = Cleanup(self._scope, self._writers.__contains__)
@@ -108,9 +108,9 @@ class PoolPublisher(BackgroundTask):
     def publications(self) -> Mapping[str, Publication]:
         """The result of the last attempt to publish each pool, by the name of the pool."""
         return {
-            name: writer._result()
+            name: writer.result()
             for name, writer in self._writers.items()
-            if not writer._is_withdrawn()
+            if not writer.is_withdrawn()
         }
 
     def set_pools(self, pools: Mapping[str, DevicePool]) -> None:
@@ -122,13 +122,13 @@ class PoolPublisher(BackgroundTask):
         targets = {name: self._target(name, pool) for name, pool in pools.items()}
         for name, target in targets.items():
             if name not in self._writers:
-                self._writers[name] = _PoolWriter(
+                self._writers[name] = PoolWriter(
                     self._scope, target, self._max_devices, self._totals
                 )
-            self._writers[name]._set(target, pools[name].devices, pools[name].counters)
+            self._writers[name].set_desired(target, pools[name].devices, pools[name].counters)
         for name, writer in self._writers.items():
             if name not in targets:
-                writer._set(writer.pool, None, None)
+                writer.set_desired(writer.pool, None, None)
         self._cleanup.enable()
         self._wake.set()
 
@@ -139,7 +139,7 @@ class PoolPublisher(BackgroundTask):
         """
         self.set_pools(pools)
         for writer in tuple(self._writers.values()):
-            await writer._wait_published()
+            await writer.wait_published()
         return self.publications
 
     def relist(self) -> None:
@@ -159,7 +159,7 @@ class PoolPublisher(BackgroundTask):
 
     async def _start_and_stop_writers(self) -> None:
         for name, writer in tuple(self._writers.items()):
-            if writer._is_withdrawn() and writer._is_published():
+            if writer.is_withdrawn() and writer.is_published():
                 del self._writers[name]
                 await writer.stop()
             else:
@@ -195,7 +195,7 @@ class _Totals(Recorder):
     """Passes the sums of all pools to a recorder, and calls `changed` after each publication."""
 
     def __init__(
-        self, recorder: Recorder, writers: Mapping[str, _PoolWriter], changed: Callable[[], None]
+        self, recorder: Recorder, writers: Mapping[str, PoolWriter], changed: Callable[[], None]
     ) -> None:
         self._recorder = recorder
         self._writers = writers
@@ -217,7 +217,7 @@ class _Totals(Recorder):
         self._recorder.publish_failed(cause)
 
     def _results(self) -> list[Publication]:
-        return [writer._publication for writer in self._writers.values()]
+        return [writer.publication for writer in self._writers.values()]
 
 
 def _selector(given: Mapping[str, str] | NodeSelectorTerm | None) -> NodeSelector | None:

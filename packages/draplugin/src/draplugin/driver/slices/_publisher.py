@@ -62,7 +62,7 @@ class Publication:
     runtime_problem: str = ""
 
 
-class _PoolWriter(BackgroundTask):
+class PoolWriter(BackgroundTask):
     """Keeps the slices of one pool in their desired state. The caller runs the scope's watch."""
 
     def __init__(
@@ -98,23 +98,25 @@ class _PoolWriter(BackgroundTask):
         self._last_writes: dict[str, tuple[object, object]] = {}
         self._dropped_fields: dict[str, frozenset[str]] = {}
         self._rejections = Rejections()
-        self._publication = Publication()
+        self.publication = Publication()
         self._reported: frozenset[str] = frozenset()
 
-    def _result(self) -> Publication:
+    def result(self) -> Publication:
         return replace(
-            self._publication,
-            problem=self._publication.problem or self._scope.watch.problem or "",
+            self.publication,
+            problem=self.publication.problem or self._scope.watch.problem or "",
             runtime_problem=self._scope.runtime_problems.get(self.pool.node, ""),
         )
 
-    def _is_published(self) -> bool:
+    def is_published(self) -> bool:
         return self._revision == self._published_revision
 
-    def _is_withdrawn(self) -> bool:
+    def is_withdrawn(self) -> bool:
         return self._desired is None
 
-    def _set(self, pool: Pool, devices: Iterable[Device] | None, counters: Counters | None) -> None:
+    def set_desired(
+        self, pool: Pool, devices: Iterable[Device] | None, counters: Counters | None
+    ) -> None:
         desired = None if devices is None else tuple(map(own_device, devices))
         counters = checked_counters(counters or {})
         # Python considers True equal to 1, and Semver("1.0.0") equal to "1.0.0". In the API they
@@ -129,11 +131,11 @@ class _PoolWriter(BackgroundTask):
         self._revision += 1
         self._wake.set()
 
-    async def _wait_published(self) -> Publication:
+    async def wait_published(self) -> Publication:
         revision = self._revision
         async with self._progress:
             await self._progress.wait_for(lambda: self._published_revision >= revision)
-        return self._publication
+        return self.publication
 
     async def run(self) -> None:
         """Publish until cancelled."""
@@ -174,7 +176,7 @@ class _PoolWriter(BackgroundTask):
             return False
         self._backoff.reset()
         async with self._progress:
-            self._publication = publication
+            self.publication = publication
             self._published_revision = revision
             self._progress.notify_all()
         self._report(publication)
@@ -183,10 +185,10 @@ class _PoolWriter(BackgroundTask):
     def _failed(self, error: Exception) -> None:
         self._recorder.publish_failed(type(error).__name__)
         self._retry_after = error.retry_after if isinstance(error, ApiError) else None
-        if not self._publication.problem:
+        if not self.publication.problem:
             _log.warning("cannot publish %s: %s; retrying", self.pool.slice_name(), error)
-        self._publication = replace(
-            self._publication, problem=str(error) or repr(error), complete=False
+        self.publication = replace(
+            self.publication, problem=str(error) or repr(error), complete=False
         )
 
     async def _answer(self) -> None:
@@ -210,7 +212,7 @@ class _PoolWriter(BackgroundTask):
             pool = self.pool
             desired, omissions = self._valid_devices()
             counters = self._counters
-            is_published = self._is_published()
+            is_published = self.is_published()
             chunks = None if desired is None else split(desired, self._max_devices)
             visible = await self._current()
             current = self._of_pool(visible)
@@ -248,7 +250,7 @@ class _PoolWriter(BackgroundTask):
             # A slice that is only missing is created at once.
             is_correction = is_published and bool(writes.deletes or not writes.creates)
             if is_correction and self._next_correction:
-                return replace(self._publication, complete=False, problem="")
+                return replace(self.publication, complete=False, problem="")
             await self._write(writes)
             if is_correction and self._written_version is not None:
                 later = asyncio.get_running_loop().call_later
@@ -398,7 +400,7 @@ class _PoolWriter(BackgroundTask):
         self._reported = frozenset(messages)
 
 
-class SlicePublisher(_PoolWriter):
+class SlicePublisher(BackgroundTask):
     """Publishes the devices of one driver on one node, as the slices of one pool.
 
     `pool` is the name of the pool, by default the node's name, and `prefix` is the name of its
@@ -415,8 +417,6 @@ class SlicePublisher(_PoolWriter):
     Each then needs a `pool` and a `prefix` that are unique in the cluster.
     """
 
-    pool: Pool
-
     def __init__(
         self,
         api: Api,
@@ -431,15 +431,17 @@ class SlicePublisher(_PoolWriter):
     ) -> None:
         if not node:
             raise ValueError("node is empty; for a pool of several nodes, use PoolPublisher")
-        target = Pool(driver, node, pool or "", prefix or "")
-        scope = Scope(api, driver, node)
-        super().__init__(scope, target, max_devices, recorder or Recorder(), backoff)
-        self._cleanup = Cleanup(scope, lambda name: name == self.pool.name)
+        self.pool = Pool(driver, node, pool or "", prefix or "")
+        self._scope = Scope(api, driver, node)
+        self._writer = PoolWriter(
+            self._scope, self.pool, max_devices, recorder or Recorder(), backoff
+        )
+        self._cleanup = Cleanup(self._scope, lambda name: name == self.pool.name)
 
     @property
     def publication(self) -> Publication:
         """The result of the last attempt to publish; `problem` also reports a failing watch."""
-        return self._result()
+        return self._writer.result()
 
     @property
     def slices(self) -> Mapping[str, Object]:
@@ -454,7 +456,7 @@ class SlicePublisher(_PoolWriter):
         `counters` are the amounts that partitions consume: `{"gpu-0": {"memory": "80Gi"}}`. Raises
         ValueError if they are invalid.
         """
-        self._set(self.pool, devices, counters)
+        self._writer.set_desired(self.pool, devices, counters)
         self._cleanup.enable()
 
     def relist(self) -> None:
@@ -469,9 +471,9 @@ class SlicePublisher(_PoolWriter):
         API errors are retried, even after a timeout that the caller sets with `asyncio.timeout`.
         """
         self.set_devices(devices, counters=counters)
-        return await self._wait_published()
+        return await self._writer.wait_published()
 
     async def run(self) -> None:
         """Watch and publish until cancelled."""
         async with self._scope.watch, self._cleanup:
-            await super().run()
+            await self._writer.run()

@@ -46,7 +46,7 @@ VERBS = {
     # The constructors of Precondition.
     "of": "get",
     "cls": "get",
-    # draplugin.driver.claims only parses the objects, and the operator only names them in events.
+    # draplugin.driver._claims only parses the objects, and the operator only names them in events.
     "_read": "",
     "regarding": "",
     "_object_key": "",
@@ -56,9 +56,9 @@ STATUS = {"WriteStatus", "apply_status"}
 
 OPERATOR = Path(bluetooth_operator.__file__).parent
 DRAPLUGIN = Path(draplugin.__file__).parent
-# Parts of draplugin that the operator does not run. status.py is for drivers that write the status of
+# Parts of draplugin that the operator does not run. _status.py is for drivers that write the status of
 # their devices to claims.
-UNUSED = ("cli", "conformance", "explain", "testing", "driver/status.py")
+UNUSED = ("_cli", "conformance", "explain", "testing", "driver/_status.py")
 
 CONSTANTS = {
     name: value

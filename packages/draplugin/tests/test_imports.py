@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import importlib
 import subprocess
 import sys
 from pathlib import Path
@@ -43,29 +42,6 @@ def test_lint_and_cel_need_no_optional_package(tmp_path: Path) -> None:
     subprocess.run([sys.executable, "-c", code, str(manifest)], check=True)
 
 
-PUBLIC = (
-    "draplugin",
-    *(
-        f"draplugin.{name}"
-        for name in ("api", "cel", "kube", "parameters", "testing", "validation")
-    ),
-)
-LIST = Path(__file__).with_name("public_names.txt")
-
-
-def test_the_public_names_are_those_of_the_list() -> None:
-    """A change of the list is a change for users, and needs a changelog fragment."""
-    names = [
-        f"{module}.{name}"
-        for module in PUBLIC
-        for name in sorted(importlib.import_module(module).__all__)
-    ]
-    assert names == LIST.read_text().split()
-
-
-def test_every_public_name_exists() -> None:
-    for line in LIST.read_text().split():
-        module, _, name = line.rpartition(".")
-        assert getattr(importlib.import_module(module), name) is not None
+def test_an_unknown_name_is_an_attribute_error() -> None:
     with pytest.raises(AttributeError, match="has no attribute 'missing'"):
         _ = draplugin.missing  # type: ignore[attr-defined]

@@ -19,7 +19,7 @@ from draplugin.driver import _claimservice as claimservice
 from draplugin.driver._environment import KUBELET_ROOT
 from draplugin.driver._orphans import OrphanCollector
 from draplugin.driver._sockets import MAX_PATH_BYTES, socket_paths
-from draplugin.driver.slices import sanitize
+from draplugin.driver.slices._validate import sanitize
 from draplugin.parameters import ParameterError, decode
 from draplugin.testing import FakeKubelet, PrepareFailed, UnprepareFailed
 from draplugin.testing._pluginclient import PluginClient

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 from draplugin import Device, Semver, Taint
-from draplugin.driver.slices import cut_string, sanitize
+from draplugin.driver.slices._validate import cut_string, sanitize
 from hypothesis import given, settings
 
 from .devices import device_lists, text

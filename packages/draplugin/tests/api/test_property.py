@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 from draplugin import Device
-from draplugin.driver.slices import sanitize
 from draplugin.driver.slices._plan import Pool, devices_of, dropped_fields, slice_object, split
+from draplugin.driver.slices._validate import sanitize
 from draplugin.kube import RESOURCESLICES, Api
 from hypothesis import HealthCheck, given, settings
 

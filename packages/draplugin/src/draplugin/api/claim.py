@@ -1,6 +1,6 @@
 """ResourceClaim and ResourceClaimTemplate: requested devices, and those that were allocated.
 
-The classes follow resource.k8s.io/v1; draplugin.api._versions converts the other versions.
+The classes follow resource.k8s.io/v1; `draplugin.api.convert` converts the other versions.
 Reference: k8s.io/api/resource/v1 at v0.37.
 """
 

@@ -11,6 +11,8 @@ from dataclasses import dataclass, field
 
 from ._codec import REQUIRED, required
 
+__all__ = ["NodeSelector", "NodeSelectorRequirement", "NodeSelectorTerm"]
+
 _INTEGER = re.compile(r"[+-]?[0-9]+\Z", re.ASCII)
 
 

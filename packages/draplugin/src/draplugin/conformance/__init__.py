@@ -14,3 +14,5 @@ returns a value that describes the hardware's state, such as a dictionary. It is
 other threads, and while the driver is not running. `--driver-parameters JSON` sets the opaque
 parameters of all claims.
 """
+
+__all__: list[str] = []

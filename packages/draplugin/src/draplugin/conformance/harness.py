@@ -27,9 +27,6 @@ from draplugin.testing._kubelet import RegisteredPlugin
 from . import _claims
 
 __all__ = [
-    "CONSUMER",
-    "POLL",
-    "TIMEOUT",
     "BlockableCredentials",
     "DriverFactory",
     "Harness",
@@ -39,11 +36,11 @@ __all__ = [
 
 T = TypeVar("T")
 DriverFactory = Callable[[NodeEnvironment], contextlib.AbstractAsyncContextManager[object]]
-TIMEOUT = 20.0
-POLL = 0.05
+_TIMEOUT = 20.0
+_POLL = 0.05
 # The consumer for which test claims are reserved. It is not a pod, because a controller manager
 # removes the reservations of pods that do not exist.
-CONSUMER = {"apiGroup": "draplugin.invalid", "resource": "consumers", "name": "c", "uid": "c"}
+_CONSUMER = {"apiGroup": "draplugin.invalid", "resource": "consumers", "name": "c", "uid": "c"}
 _WITHOUT_NODE = "spec.nodeName="
 _numbers = itertools.count(1)
 
@@ -51,14 +48,14 @@ _numbers = itertools.count(1)
 async def eventually(condition: Callable[[], Awaitable[T]], failure: str) -> T:
     """Poll `condition` until it returns a true value, and return that value.
 
-    Raises AssertionError with the text `failure` after `TIMEOUT` seconds.
+    Raises AssertionError with the text `failure` after 20 seconds.
     """
     try:
-        async with asyncio.timeout(TIMEOUT):
+        async with asyncio.timeout(_TIMEOUT):
             while not (value := await condition()):  # noqa: ASYNC110 - there is no event to wait for
-                await asyncio.sleep(POLL)
+                await asyncio.sleep(_POLL)
     except TimeoutError:
-        raise AssertionError(f"within {TIMEOUT:.0f} s, {failure}") from None
+        raise AssertionError(f"within {_TIMEOUT:.0f} s, {failure}") from None
     return value
 
 
@@ -110,7 +107,7 @@ class Harness:
         async with self.make(self.environment):
             slices = await self.published()
             driver = str(slices[0]["spec"]["driver"])
-            self.plugin = await self.kubelet.registered(driver, TIMEOUT, after=self.plugin)
+            self.plugin = await self.kubelet.registered(driver, _TIMEOUT, after=self.plugin)
             yield driver
 
     async def slices(self) -> list[Object]:
@@ -200,7 +197,7 @@ class Harness:
         ]
         created["status"] = {
             "allocation": _claims.allocation(self.node, results, configs),
-            "reservedFor": [CONSUMER],
+            "reservedFor": [_CONSUMER],
         }
         await self.admin.replace(RESOURCECLAIMS, created, subresource="status")
         return ClaimRef(self.namespace, created["metadata"]["name"], uid_of(created))

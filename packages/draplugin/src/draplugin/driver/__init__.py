@@ -2,3 +2,5 @@
 
 The package `draplugin` exports the names that drivers need.
 """
+
+__all__: list[str] = []

@@ -27,6 +27,18 @@ from draplugin.api._codec import decode
 from . import _edits, _files
 from ._model import ClaimRef, Prepared, PreparedClaim
 
+__all__ = [
+    "CDI_VERSION",
+    "DEFAULT_DIRECTORY",
+    "PLACEHOLDER_ENV",
+    "UNPREPARING",
+    "CdiError",
+    "CorruptFile",
+    "Store",
+    "is_claim_uid",
+    "runtime_problem",
+]
+
 #: The version of CDI in a file, unless one of its edits needs a later version.
 CDI_VERSION = _edits.CDI_VERSION
 #: The only edit of a device that changes nothing; a container runtime rejects a device without any.

@@ -54,7 +54,7 @@ class Api:
     """A client for one API server.
 
     `manager` is the field manager, the reporting controller of events, and the user agent. Methods
-    raise the exceptions of draplugin.kube._errors. A request that takes more than `timeout` seconds
+    raise the exceptions of `draplugin.kube`. A request that takes more than `timeout` seconds
     raises Unavailable.
     """
 

@@ -12,6 +12,8 @@ import pytest_asyncio
 from ._apiserver import ApiServerNotFound, LocalApiServer, find_assets
 from ._kubelet import FakeKubelet
 
+__all__ = ["api_server", "fake_kubelet", "kubelet_root"]
+
 
 @pytest.fixture(scope="session")
 def api_server() -> Iterator[LocalApiServer]:

@@ -23,6 +23,8 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Self, cast
 
+from draplugin.api import FileError, read_text
+
 from .. import names
 from ..kinds.bond_secret import StoredBond, parse_secret
 from ..kinds.formats import format_problem
@@ -143,13 +145,10 @@ NO_KEYS = Keyring()
 
 
 def _lines(path: Path) -> list[str]:
-    # This module loads yaml, which would cost memory on every node if it were imported at the top.
-    from draplugin.api import _files as files
-
     with path.open("rb") as file:
         try:
-            return [line.strip() for line in files.read_text(file).splitlines()]
-        except files.FileError as error:
+            return [line.strip() for line in read_text(file).splitlines()]
+        except FileError as error:
             raise KeyFileError(f"{path} {error}") from None
 
 

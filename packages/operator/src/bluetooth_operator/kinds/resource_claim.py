@@ -9,8 +9,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from draplugin import Allocation, ClaimRef
-from draplugin.api._codec import decode
 from draplugin.kube import Object
+from draplugin.parameters import decode
 
 from .. import names
 from .conditions import rfc3339
@@ -50,7 +50,7 @@ def allocated_claim(raw: Object, node: str) -> AllocatedClaim | None:
     users = status.get("reservedFor", ())
     return AllocatedClaim(
         ClaimRef(namespace, metadata["name"], metadata["uid"]),
-        tuple(decode(Allocation, result)[0] for result in results),
+        tuple(decode(Allocation, result, lenient=True) for result in results),
         tuple(f"{namespace}/{user['name']}" for user in users if user["resource"] == "pods"),
         frozenset(
             entry["device"]

@@ -11,8 +11,7 @@ import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
-from draplugin.kube import Unavailable
-from draplugin.kube._transport import MAX_CONNECTIONS
+from draplugin.kube import MAX_CONNECTIONS, Unavailable
 
 from ...plan.actions import Action, ApiCall, IfAbandoned, MarkClaim
 

@@ -3,7 +3,6 @@
 import dataclasses
 import enum
 import ipaddress
-import json
 import typing
 from pathlib import Path
 
@@ -22,7 +21,7 @@ from .builders import DRIVER, ref
         (lambda: Prepared("a", "p", annotations={"baud": 115200}), "baud'] must be str, not int"),
         (lambda: Prepared("a", "p", requests="pad"), "requests must be a tuple or list"),
         (lambda: Prepared("a", "p", device_nodes=["/dev/null"]), "must be DeviceNode, not str"),
-        (lambda: Prepared("a", "p", device_nodes=[{"path": 1}]), "path must be a string"),
+        (lambda: Prepared("a", "p", device_nodes=[{"path": "/a"}]), "must be DeviceNode, not dict"),
         (lambda: Prepared("a", "p", status="x"), "status must be Mapping"),
         (lambda: DeviceNode("/dev/a", major="13"), "major must be int"),
         (lambda: Mount("/a", "/b", "ro"), "options must be a tuple"),
@@ -52,19 +51,6 @@ def test_no_file_is_written_that_the_driver_or_the_runtime_cannot_read(store, fi
     with pytest.raises(cdi.CdiError):
         store.write(ref(), [Prepared("a", "p", **fields)])
     assert not store.directory.exists()
-
-
-@pytest.mark.parametrize(
-    "more", [{}, {"options": ["bind"]}, {"options": ("bind", "rw")}, {"type": "tmpfs"}], ids=str
-)
-def test_device_nodes_and_mounts_in_json_are_written_as_given_and_read_back(store, more):
-    nodes, mounts = [{"path": "/dev/a"}], [{"hostPath": "/a", "containerPath": "/b", **more}]
-    device = Prepared("a", "p", device_nodes=nodes, mounts=mounts)
-    store.write(ref(), [device])
-    (path,) = store.directory.glob("*.json")
-    given = json.loads(json.dumps({"deviceNodes": nodes, "mounts": mounts}))
-    assert json.loads(path.read_text())["devices"][0]["containerEdits"] == given
-    assert store.devices(ref().uid) == (device,)
 
 
 def test_lists_and_paths_are_stored_and_can_be_read_until_unprepare_has_ended(store):

@@ -27,7 +27,7 @@ PLAIN = slice_of("b")
 ASKED = ownership.with_question(PLAIN)
 ANSWERED_HERE = ownership.with_answer(ASKED, NODE_REFERENCE)
 ANSWERED_ELSEWHERE = slice_of("b", annotations={f"{DRIVER}/in-use": "0a1b-7"})
-ANSWERED_BY_0_3_0 = slice_of("b", annotations=ASKED["metadata"]["annotations"])
+ASKED_WITHOUT_NODE = slice_of("b", annotations=ASKED["metadata"]["annotations"], ownerReferences=[])
 
 
 @pytest.mark.parametrize(
@@ -39,7 +39,7 @@ ANSWERED_BY_0_3_0 = slice_of("b", annotations=ASKED["metadata"]["annotations"])
         (ASKED, None, "delete", 45),
         (ASKED, 5, "delete", 45),
         (ANSWERED_ELSEWHERE, 5, "ask", 30),
-        (ANSWERED_BY_0_3_0, 5, "ask", 30),
+        (ASKED_WITHOUT_NODE, 5, "delete", 45),
         (ANSWERED_ELSEWHERE, 100, "ask", 100),
         (ANSWERED_ELSEWHERE, 86400, "ask", 600),
         (ANSWERED_HERE, 5, "ask", None),
@@ -58,6 +58,12 @@ def test_the_next_step_for_a_slice_that_existed_at_the_start(slice_, changed_aft
 def test_a_refused_question_leads_to_a_deletion_only_for_a_slice_of_the_start(at_start):
     sighting = ownership.after_refusal(ownership.observe(None, PLAIN, 0, at_start=at_start))
     assert ownership.is_unanswered(PLAIN, sighting) == at_start
+
+
+def test_a_question_keeps_the_reference_to_the_node_and_an_answer_restores_a_missing_one():
+    assert ASKED["metadata"]["ownerReferences"] == NODE_REFERENCE
+    answered = ownership.with_answer(ASKED_WITHOUT_NODE, NODE_REFERENCE)
+    assert answered["metadata"]["ownerReferences"] == NODE_REFERENCE
 
 
 @pytest.fixture

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any
 
@@ -34,7 +34,6 @@ class Selector:
 
     expression: str
     root: Node
-    _environment: Environment | None = field(default=None, kw_only=True, repr=False)
 
     def matches(self, device: Mapping[str, Any] | Map) -> bool:
         """Return whether the selector matches the device.
@@ -119,7 +118,7 @@ def _compile(expression: str, env: Environment) -> Selector:
             message = f"must evaluate to bool or the unknown type, not {root.type}"
             raise CompileError([Issue(-1, 0, message)])
         _raise_problems(source, fold_constants(root))
-    return Selector(expression, root, _environment=env)
+    return Selector(expression, root)
 
 
 def _raise_problems(source: Source, problems: list[tuple[int, str]]) -> None:

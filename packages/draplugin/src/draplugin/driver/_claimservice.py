@@ -32,7 +32,7 @@ from ._model import Allocation, Claim, ClaimRef, Handler, Prepared, PreparedClai
 from ._undo import UndoLog, claims_in_use, delete_entries
 from ._wire import PreparedDevice, PrepareResult
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("draplugin")
 
 # The reason of a refusal if the request for the claim or its class to the API server fails.
 _UNAVAILABLE = "ApiUnavailable"

@@ -17,7 +17,7 @@ from draplugin.kube._background import BackgroundTask
 
 from ._wire import DeviceHealth
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("draplugin")
 
 
 @runtime_checkable

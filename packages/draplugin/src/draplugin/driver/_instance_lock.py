@@ -13,7 +13,7 @@ import logging
 import os
 from pathlib import Path
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("draplugin")
 # Seconds between two attempts to take the lock. The lock is polled, because a thread that waits in
 # flock() could not be cancelled.
 _POLL = 0.02

@@ -18,7 +18,7 @@ from draplugin.kube._resources import uid_of
 
 from ._model import ClaimRef
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("draplugin")
 CONFIRM_INTERVAL = 60.0
 CHECK_INTERVAL = 600.0
 

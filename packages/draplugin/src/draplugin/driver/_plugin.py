@@ -32,7 +32,7 @@ from ._status import StatusWriter
 from ._undo import UndoLog, claims_in_use
 from ._wire import DRA_SERVICES, HEALTH_SERVICES, SocketServer
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("draplugin")
 EVENT_INTERVAL = 300.0
 RETRY_INTERVAL = 10.0
 RegistrationState = Literal["stopped", "unavailable", "waiting", "registered", "refused"]

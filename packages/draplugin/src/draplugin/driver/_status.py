@@ -15,7 +15,7 @@ from draplugin.kube import RESOURCECLAIMS, Api, ApiError, Forbidden, NotFound, O
 
 from ._model import Claim, Prepared
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("draplugin")
 
 
 class StatusWriter:

@@ -26,7 +26,7 @@ from ._environment import NodeEnvironment
 from ._model import Claim, ClaimRef, Prepared, PreparedClaim, Refused
 from ._sockets import check_driver_name
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("draplugin")
 _SUFFIX = ".undo.json"
 # The number is increased only if an earlier release would misread the file.
 _FORMAT = 2

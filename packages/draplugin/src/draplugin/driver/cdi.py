@@ -52,7 +52,7 @@ _FORMAT = 2
 # instead of UNPREPARING, and added `.unreadable` to files that it could not parse.
 _HIDDEN = (UNPREPARING, ".releasing", ".unreadable", ".releasing.unreadable")
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("draplugin")
 _kind_part = re.compile(r"[A-Za-z]([A-Za-z0-9_.-]*[A-Za-z0-9])?\Z")
 _UID = r"[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?"
 _device = re.compile(r"[A-Za-z0-9]([A-Za-z0-9_.:-]*[A-Za-z0-9])?\Z")

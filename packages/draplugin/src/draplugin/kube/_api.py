@@ -35,7 +35,7 @@ from ._resources import (
 from ._serviceaccount import ServiceAccount
 from ._transport import Credentials, Query, Transport
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("draplugin")
 _MERGE = "application/merge-patch+json"
 _JSON_PATCH = "application/json-patch+json"
 _APPLY = "application/apply-patch+yaml"

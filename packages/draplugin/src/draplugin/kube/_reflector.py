@@ -32,7 +32,7 @@ from ._background import BackgroundTask
 from ._errors import ApiError, Gone, error_from_status
 from ._resources import Resource, key_of, resource_version_of, uid_of
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("draplugin")
 
 # The server is asked to end each watch after 4 to 5 minutes. If it is still open 30 s later, the
 # connection is half open: the peer has disappeared without sending a FIN.

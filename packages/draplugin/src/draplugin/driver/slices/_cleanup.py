@@ -19,7 +19,7 @@ from . import _ownership as ownership
 from ._objects import pool_name_of
 from ._scope import Scope
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("draplugin")
 # Seconds by which a timer may fire early. A simulated clock would never advance by that remainder.
 _TIMER_ERROR = 0.001
 
@@ -95,7 +95,7 @@ class Cleanup(BackgroundTask):
         try:
             if ownership.is_unanswered(slice_, sighting):
                 await self._delete(slice_, sighting.version)
-            elif not await self._ask(slice_, sighting):
+            elif not await self._ask(slice_):
                 sighting = ownership.after_refusal(sighting)
         except (Conflict, NotFound):
             _log.debug("slice %s: changed by another client", key_of(slice_))
@@ -106,9 +106,9 @@ class Cleanup(BackgroundTask):
         now = asyncio.get_running_loop().time()
         self._sightings[uid_of(slice_)] = replace(sighting, waiting_since=now)
 
-    async def _ask(self, slice_: Object, sighting: ownership.Sighting) -> bool:
+    async def _ask(self, slice_: Object) -> bool:
         """Write the question, and return whether the server allowed that."""
-        question = ownership.with_question(slice_, keep_node=not sighting.is_deletable)
+        question = ownership.with_question(slice_)
         try:
             await self._scope.api.replace(RESOURCESLICES, question)
         except (Forbidden, Invalid) as error:

@@ -2,7 +2,7 @@
 
 An owner is whoever is responsible for a set of pools, across restarts and upgrades. The slices of
 a named owner have the label `DRIVER/pool-owner`. A slice without that label belongs to the unnamed
-owner on its node, as do all slices of draplugin 0.3.0 and earlier.
+owner on its node.
 
 Several processes can have one owner. In a rolling update, the old instance may publish the pools a
 and b, and the new one a and c. A heartbeat would tell the new instance when b is abandoned, but
@@ -15,9 +15,6 @@ every idle driver would pay for it. So the new instance asks instead:
 
 Silence proves nothing about a program that never answers, such as a Go controller. A slice is
 therefore deletable only if it existed at the publisher's start, or if it has had an answer.
-
-The question about a deletable slice also removes the owner reference to the Node. draplugin 0.3.0
-and earlier ignore the annotation, but restore that reference, which counts as an answer.
 """
 
 from __future__ import annotations
@@ -73,18 +70,16 @@ def with_owner(slice_: Object, owner: str) -> Object:
     return _with_metadata(slice_, labels={**labels, owner_label(slice_["spec"]["driver"]): owner})
 
 
-def with_question(slice_: Object, *, keep_node: bool = False) -> Object:
-    """Return a copy of the slice that asks whether a running process publishes it.
-
-    A slice that stays even without an answer needs `keep_node`, so that Kubernetes still deletes
-    it together with the Node.
-    """
-    references = [it for it in _references(slice_) if keep_node or it["kind"] != "Node"]
-    return _with_metadata(_with_use(slice_, _ASKED), ownerReferences=references)
+def with_question(slice_: Object) -> Object:
+    """Return a copy of the slice that asks whether a running process publishes it."""
+    return _with_use(slice_, _ASKED)
 
 
 def with_answer(slice_: Object, references: list[Object]) -> Object:
-    """Return a copy of the slice that says that this process publishes it."""
+    """Return a copy of the slice that says that this process publishes it.
+
+    A stored question can lack the owner reference to the Node, so the answer sets `references`.
+    """
     answered = _with_use(slice_, _process_id())
     return _with_metadata(answered, ownerReferences=references or _references(slice_))
 
@@ -119,8 +114,7 @@ def after_refusal(sighting: Sighting) -> Sighting:
 
 def is_unanswered(slice_: Object, sighting: Sighting) -> bool:
     """Return whether the next step for this slice is its deletion, and not a question."""
-    has_node = any(reference["kind"] == "Node" for reference in _references(slice_))
-    return sighting.is_deletable and ((is_asked(slice_) and not has_node) or sighting.is_refused)
+    return sighting.is_deletable and (is_asked(slice_) or sighting.is_refused)
 
 
 def wait_before_next_step(slice_: Object, sighting: Sighting, spread: float = 1.0) -> float | None:

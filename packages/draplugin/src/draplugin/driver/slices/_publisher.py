@@ -33,7 +33,7 @@ from ._scope import Scope
 from ._sharing import checked_counters
 from ._validate import Omission, sanitize
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("draplugin")
 MAX_PASSES = 10
 RECREATE_RESET = 60.0
 # Seconds between two corrections of what another client has written. In a rolling update, both

@@ -17,7 +17,7 @@ from ..cdi import runtime_problem
 from ._objects import pool_name_of
 from ._ownership import owner_label, owner_of
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("draplugin")
 # Seconds to wait for the watch to deliver a write. A list costs as much as all pools together.
 _WATCH_DELAY = 0.25
 

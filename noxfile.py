@@ -310,8 +310,11 @@ def long(session: nox.Session) -> None:
 
 @nox.session(name="update-test", venv_backend="none", default=False)
 def update_test(session: nox.Session) -> None:
-    """Update the newest release, or `-- COMMIT`, and roll it back while a pod plays."""
-    test = ("pytest", "-v", "--lab=require", "tests/contract/test_update.py")
+    """Update the newest release and roll it back while a pod plays. `-- COMMIT` is only updated."""
+    tests = "tests/contract/test_update.py"
+    if session.posargs:
+        tests += "::test_a_pod_keeps_its_pad_in_an_update"
+    test = ("pytest", "-v", "--lab=require", tests)
     run(session, *test, EARLIER_RELEASE="".join(session.posargs))
 
 

@@ -7,8 +7,8 @@
 # components before it. `web` comes after it, because the page uses its own namespace.
 COMPONENTS="k0s microk8s selinux labeled-nodes prepare-node encrypted-keys liken-status trusted-sound-server \
 host-bus monitoring namespace web"
-# This component is on by default wherever the API server supports MutatingAdmissionPolicy. It is
-# not listed in COMPONENTS, because the script of 0.2.0 refuses a rollback if one of those is on.
+# This component is on by default wherever the API server supports MutatingAdmissionPolicy. The
+# others are off by default, so it is not listed in COMPONENTS.
 BY_ANNOTATION=claim-by-annotation
 CHOICES=bluetooth-installer
 DEFAULT_NAMESPACE=bluetooth-system

@@ -3,9 +3,8 @@
 
 LABEL=bluetooth.liken.sh/radio
 OURS=app.kubernetes.io/part-of=bluetooth.liken.sh
-# The script marks its DaemonSets with one of these two annotations. A later kubectl apply of other
-# manifests removes the annotation. The script of 0.2.0 knows only MARK, so it refuses to update an
-# installation with MARK_WITH_COMPONENTS, whose components it would remove.
+# The script marks its DaemonSets with the annotation MARK. A later kubectl apply of other manifests
+# removes it. An existing installation can carry MARK_WITH_COMPONENTS instead, which is only read.
 MARK=bluetooth.liken.sh/installer
 MARK_WITH_COMPONENTS=bluetooth.liken.sh/components
 

@@ -33,10 +33,9 @@ images_component() {
 }
 
 kustomization() {
-    components=$(chosen_components) folders='' mark="$MARK: script"
+    components=$(chosen_components) folders=''
     for name in $components; do
         if [ "$name" = monitoring ]; then folders="$folders deploy/$name,"; else folders="$folders deploy/components/$name,"; fi
-        mark="$MARK_WITH_COMPONENTS: $components"
     done
     if [ -z "$(choice "$BY_ANNOTATION")" ] && has_mutating_policies; then folders="$folders deploy/components/$BY_ANNOTATION,"; fi
     if is_on web; then
@@ -51,7 +50,7 @@ patches:
 - target: {kind: DaemonSet}
   patch: |
     kind: DaemonSet
-    metadata: {name: all, annotations: {$mark}}
+    metadata: {name: all, annotations: {$MARK: script}}
 YAML
     resource_patches
     # bluetoothd gets no such option, because its debug messages contain passkeys (BlueZ,
@@ -84,7 +83,7 @@ delete_labelled() {
 }
 
 # Deletes the installed objects by label, and then by manifest, because the objects lack the label
-# if the script of 0.2.0 or a plain kubectl apply installed them.
+# in some installations, such as one from a plain kubectl apply.
 delete_installation() {
     delete_labelled $APPLIED && kubectl delete -f deploy/install.yaml --ignore-not-found >/dev/null
 }

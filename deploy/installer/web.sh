@@ -59,7 +59,7 @@ exposure() {
     - {op: add, path: /spec/type, value: NodePort}
 YAML
     [ -z "$port" ] || echo "    - {op: add, path: /spec/ports/0/nodePort, value: $port}"
-    # The image of 0.2.0 ignores EXPOSE and would serve plain HTTP. With --tls, that image refuses
+    # An image that does not know EXPOSE would serve plain HTTP. With --tls, such an image refuses
     # to start instead.
     [ "$expose" = http ] || cat <<YAML
 - target: {kind: Deployment, name: bluetooth-web}

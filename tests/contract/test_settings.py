@@ -2,12 +2,9 @@
 
 import asyncio
 import base64
-import json
-from functools import partial
 from pathlib import Path
 
 import pytest
-import pytest_asyncio
 from bluetooth_operator.kinds.resources import ADAPTERS
 from draplugin.kube import SECRETS
 
@@ -66,33 +63,9 @@ async def test_a_harmful_line_is_left_out_and_shown_and_the_other_one_reaches_th
     assert in_kernel("conn_min_interval") + in_kernel("conn_max_interval") == ["12", "12"]
 
 
-@pytest_asyncio.fixture(loop_scope="module")
-async def mounts_of_0_2_0(node_in_guest, product):
-    """Returns a function that mounts the ConfigMap in bluetoothd's container, in a new pod."""
-    kubectl = partial(asyncio.to_thread, node_in_guest.kubectl, "-n", NAMESPACE)
-
-    async def move(source, target):
-        (old,) = await product.pods(OPERATOR)
-        mount = {"name": "settings", "mountPath": "/etc/bluetooth/user", "readOnly": True}
-        mounts = {source: mount | {"$patch": "delete"}, target: mount}
-        pod = {
-            kind: [{"name": name, "volumeMounts": [mounts[name]]}]
-            for kind, name in (("initContainers", "bluetoothd"), ("containers", "operator"))
-        }
-        patch = json.dumps({"spec": {"template": {"spec": pod}}})
-        await kubectl("patch", "daemonset", OPERATOR, "-p", patch)
-        await product.wait_until_replaced(OPERATOR, old)
-
-    yield partial(move, "operator", "bluetoothd")
-    await move("bluetoothd", "operator")
-
-
-async def test_a_range_for_all_devices_is_a_ceiling_also_with_the_mounts_of_0_2_0(
-    mounts_of_0_2_0, stage, the_remote, product, configure
-):
+async def test_a_range_for_all_devices_is_a_ceiling(stage, the_remote, product, configure):
     """This is why the gamepads' range is not the default of bluetoothd."""
     await configure("[LE]\nMinConnectionInterval=7\nMaxConnectionInterval=9")
-    await mounts_of_0_2_0()
     await the_remote.wait_for_adapter()
     assert in_kernel("conn_min_interval") + in_kernel("conn_max_interval") == ["7", "9"]
     await stage.connected(the_remote)

@@ -1,6 +1,7 @@
-"""An earlier release is updated and rolled back while a pod plays, with encrypted keys.
+"""The previous release is updated and rolled back while a pod plays, with encrypted keys.
 
-`./dev nox -s update-test` runs only this.
+`./dev nox -s update-test` runs only this. With `-- COMMIT` it runs only the first test, because an
+older release can be updated, but not returned to.
 """
 
 from __future__ import annotations
@@ -11,13 +12,12 @@ import os
 import shutil
 import subprocess
 from collections.abc import Iterator
-from functools import partial
 from pathlib import Path
 
 import pytest
 from bluetooth_operator.bonds.encryption import Keyring
 from bluetooth_operator.names import FORMAT_ANNOTATION, KEY_LABEL
-from draplugin.kube import PODS, SECRETS, Object
+from draplugin.kube import SECRETS, Object
 
 from harness.bluetooth import inputs
 from harness.bluetooth.controllers import DualSense
@@ -33,7 +33,7 @@ from harness.scenario.installation import (
     uninstall,
 )
 from harness.scenario.scenario import DUALSENSE, KEYS, PHYS_PREFIX, Scenario
-from harness.scenario.steps import button_down, same_descriptors, start_reader, turn_on
+from harness.scenario.steps import button_down, same_descriptors, turn_on
 from harness.scenario.system import DEPLOY, NAMESPACE
 from harness.scenario.waiting import until_objects
 
@@ -45,11 +45,6 @@ pytestmark = [
     pytest.mark.asyncio(loop_scope="module"),
     pytest.mark.timeout(1200),
 ]
-
-
-def filtered_devices() -> list[Path]:
-    """The filtered hidraw devices, which have Sony's vendor id with bit 16 set."""
-    return list(Path("/sys/bus/hid/devices").glob("0005:1054C:*"))
 
 
 def encrypting(node: Node, product: Path, folder: Path) -> Path:
@@ -106,20 +101,15 @@ def rolled_back(installed: None, node_in_guest: Node, earlier: tuple[Path, Path]
     install(node_in_guest, *earlier)
 
 
-async def test_a_pod_plays_on_and_the_bond_stays_when_the_product_is_updated_and_rolled_back(
-    gamepad: Scenario,
-    product: Installation,
-    node_in_guest: Node,
-    earlier: tuple[Path, Path],
-    updated: tuple[Path, Path],
-) -> None:
+async def plays_on(gamepad: Scenario, product: Installation, node: Node, *releases) -> None:
+    """Install the releases one after the other, and check that the pod and the bond outlast each."""
     await gamepad.start_pod()
     info, metadata = await stored_bond(gamepad)
-    for manifests in (updated, earlier, updated):
+    for manifests in releases:
         replaced = [(app, pod) for app in (OPERATOR, RELAY) for pod in await product.pods(app)]
         async with same_descriptors(gamepad):
             async with button_down(gamepad, disconnects=True):
-                await asyncio.to_thread(install, node_in_guest, *manifests)
+                await asyncio.to_thread(install, node, *manifests)
             for app, pod in replaced:
                 await product.wait_until_replaced(app, pod)
             await turn_on(gamepad)
@@ -127,7 +117,17 @@ async def test_a_pod_plays_on_and_the_bond_stays_when_the_product_is_updated_and
         assert (info_now, metadata_now["uid"]) == (info, metadata["uid"])
 
 
-async def test_a_claimed_remote_keeps_its_mirror_although_new_ones_get_another_uniq(
+async def test_a_pod_keeps_its_pad_in_an_update(gamepad, product, node_in_guest, updated):
+    await plays_on(gamepad, product, node_in_guest, updated)
+
+
+async def test_a_pod_keeps_its_pad_in_a_rollback_and_the_next_update(
+    gamepad, product, node_in_guest, earlier, updated
+):
+    await plays_on(gamepad, product, node_in_guest, updated, earlier, updated)
+
+
+async def test_a_claimed_remote_keeps_its_mirror_in_an_update(
     remote, product, node_in_guest, updated
 ):
     await remote.start_pod()
@@ -173,11 +173,6 @@ async def with_force_feedback() -> list[str]:
     return [str(file) for file in files if file.read_text().strip() != "0"]
 
 
-def has_rumble(release: tuple[Path, Path]) -> bool:
-    """Return whether the admission policy of a release knows the word."""
-    return "rumble" in release[0].read_text()
-
-
 async def test_a_mirror_that_rumbles_stays_when_the_product_is_updated_and_rolled_back(
     gamepad: Scenario,
     product: Installation,
@@ -185,8 +180,6 @@ async def test_a_mirror_that_rumbles_stays_when_the_product_is_updated_and_rolle
     earlier: tuple[Path, Path],
     updated: tuple[Path, Path],
 ) -> None:
-    if not has_rumble(earlier):
-        pytest.skip("needs a release with rumble")
     await gamepad.start_pod({"feedback": ["rumble"]})
     (mirror,) = await with_force_feedback()
     for manifests in (updated, earlier):
@@ -199,72 +192,19 @@ async def test_a_mirror_that_rumbles_stays_when_the_product_is_updated_and_rolle
         assert await with_force_feedback() == [mirror]
 
 
-async def test_a_rollback_under_a_pod_with_hidraw_evicts_it_and_harms_no_other_claim(
-    gamepad: Scenario,
-    remote: Scenario,
-    node_in_guest: Node,
-    earlier: tuple[Path, Path],
-    updated: tuple[Path, Path],
-) -> None:
-    if "hidraw" in earlier[1].read_text() or "useCable" in earlier[1].read_text():
-        pytest.skip("needs a release without hidraw: ./dev nox -s update-test -- 8b932600")
-    await asyncio.to_thread(install, node_in_guest, *updated)
-    for scenario in (gamepad, remote):
-        await turn_on(scenario)
-    parameters = {"discovery": ["hidraw"], "feedback": ["rumble"]}
-    await start_reader(gamepad, gamepad.claim_manifest(parameters, "game"), "game")
-    await remote.start_pod()
-    assert len(await asyncio.to_thread(filtered_devices)) == 1
-    async with same_descriptors(remote):
-        await asyncio.to_thread(install, node_in_guest, *earlier)
-        await gamepad.wait_until_gone("the pod is evicted", PODS, "game", gamepad.namespace)
-        await turn_on(remote)
-    assert await asyncio.to_thread(filtered_devices) == []
-
-
-async def test_a_rollback_to_a_relay_without_rumble_ends_the_mirror_and_evicts_its_pod(
-    gamepad: Scenario, node_in_guest: Node, earlier: tuple[Path, Path], updated: tuple[Path, Path]
-) -> None:
-    """A relay without rumble would never answer when a game uploads an effect, blocking it."""
-    if has_rumble(earlier):
-        pytest.skip("needs a release without rumble: ./dev nox -s update-test -- 9ec6a35")
-    await asyncio.to_thread(install, node_in_guest, *updated)
-    await turn_on(gamepad)
-    await gamepad.start_pod({"feedback": ["rumble"]})
-    assert len(await with_force_feedback()) == 1
-    await asyncio.to_thread(install, node_in_guest, *earlier)
-    await gamepad.wait_until_gone("the pod is evicted", PODS, "player", gamepad.namespace)
-    await gamepad.end_claim()
-    assert await with_force_feedback() == []
-    await turn_on(gamepad)
-    await gamepad.start_pod()
-    await gamepad.press()
-
-
-async def test_exchanged_players_outlast_an_update_and_a_rollback_returns_each_to_its_own(
+async def test_exchanged_players_outlast_a_rollback_and_an_update(
     game, stage, programs_image, product, node_in_guest, earlier, updated
 ):
     await asyncio.to_thread(install, node_in_guest, *updated)
     pads = [await stage.controller(name, DualSense, DUALSENSE) for name in ("red", "blue")]
     red, blue = await paired(stage, *pads)
     await exchanged(game, programs_image, red, blue)
-
-    async def replace_all(replace):
+    for manifests in (earlier, updated):
         replaced = [(app, pod) for app in (OPERATOR, RELAY) for pod in await product.pods(app)]
-        await asyncio.to_thread(replace)
+        await asyncio.to_thread(install, node_in_guest, *manifests)
         for app, pod in replaced:
             await product.wait_until_replaced(app, pod)
-
-    await replace_all(partial(node_in_guest.kubectl, "-n", NAMESPACE, "rollout", "restart", "ds"))
-    await long_pause()
-    for pad, number in ((red, 2), (blue, 1)):
-        await turn_on(pad)
-        await game.presses(pad, number)
-
-    await replace_all(partial(install, node_in_guest, *earlier))
-    for pad, number in ((blue, 2), (red, 1)):
-        await turn_on(pad)
-        await game.presses(pad, number)
-    # The step of UPGRADING.md, without which the next pod would not start.
-    await game.plugin("use", "deployment/game", "--players", "2")
-    await game.restarts_with(red, blue)
+        await long_pause()
+        for pad, number in ((red, 2), (blue, 1)):
+            await turn_on(pad)
+            await game.presses(pad, number)

@@ -285,7 +285,9 @@ OWN_SELECTORS = [{"cel": {"expression": "false"}}]
 
 
 @pytest.mark.parametrize("program", ["helm", "helm 3"])
-@pytest.mark.parametrize("origin", ["the administrator", "this chart", "the chart of 0.5.0"])
+@pytest.mark.parametrize(
+    "origin", ["the administrator", "this chart", "a chart that did not keep it"]
+)
 def test_no_upgrade_changes_or_deletes_the_administrators_class(
     empty_cluster, tmp_path, program, origin
 ):
@@ -387,7 +389,7 @@ def test_an_update_keeps_the_values_the_key_file_and_the_logins(empty_cluster, p
     kubectl("label", "secret/bond", "-n", NAMESPACE, "bluetooth.liken.sh/key-")
     upgrade("--set=encryptedKeys=false")
 
-    kubectl("annotate", "namespace/bluetooth-web", "helm.sh/resource-policy-")  # as in 0.2.0
+    kubectl("annotate", "namespace/bluetooth-web", "helm.sh/resource-policy-")
     for is_on in ("false", "false", "true", "false", "true"):
         upgrade(f"--set=web.enabled={is_on}")
         assert has_logins()

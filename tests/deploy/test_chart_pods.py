@@ -1,13 +1,11 @@
 """The chart's values for variables, labels, annotations, affinity and the priority class."""
 
 import re
-import shutil
 
 import pytest
 import yaml
 
 from tools import manifests
-from tools.compatibility import listing
 from tools.render_manifests import CHART
 
 from .test_chart import EVERYTHING, PAGE, helm, rendered
@@ -164,24 +162,3 @@ REFUSED = [
 def test_the_charts_own_names_and_invalid_values_are_refused(values, message):
     done = helm("template", CHART, "--kube-version=1.36.0", values=with_page(values), check=False)
     assert (done.returncode, message in done.stderr) == (1, True), done.stderr
-
-
-@pytest.mark.parametrize("values", [{}, {"env": {"operator": variables("A")}}], ids=str)
-def test_the_chart_renders_the_same_with_only_the_defaults_of_its_first_release(tmp_path, values):
-    """`helm upgrade --reuse-values` replaces the defaults with those of the installed chart."""
-    known = {item.name for item in listing.promised_until("0.2.0") if item.kind == "chart-value"}
-
-    def released(value, path):
-        if not isinstance(value, dict):
-            return value
-        keys = [key for key in value if f"{path}.{key}" in known]
-        return {key: released(value[key], f"{path}.{key}") for key in keys}
-
-    reused = shutil.copytree(CHART, tmp_path / "chart")
-    defaults = released(yaml.safe_load((CHART / "values.yaml").read_text()), "Values")
-    (reused / "values.yaml").write_text(yaml.safe_dump(defaults))
-    with_old, with_new = (
-        helm("template", chart, "--kube-version=1.36.0", values=with_page(values)).stdout
-        for chart in (reused, CHART)
-    )
-    assert with_old == with_new

@@ -229,7 +229,7 @@ def test_kustomize_never_moves_the_page_to_the_bonds(kubectl, tmp_path, content,
 @pytest.mark.parametrize(
     "place",
     ["", "bluetooth-system", "radio"],
-    ids=["as shipped", "a stray RoleBinding", "moved by 0.2.0"],
+    ids=["as shipped", "a stray RoleBinding", "in the namespace of the keys"],
 )
 def test_the_page_does_not_start_with_an_account_that_reads_bonds(room, tmp_path, place):
     account = f"{'radio' if place == 'radio' else 'bluetooth-web'}:bluetooth-web"

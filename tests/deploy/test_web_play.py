@@ -65,7 +65,7 @@ def test_the_page_scales_only_what_use_has_opened_and_only_between_0_and_1(opene
 
 
 @pytest.mark.parametrize("kind", ["validatingadmissionpolicy", "validatingadmissionpolicybinding"])
-def test_the_right_goes_with_its_guard_as_in_a_rollback(opened, kind):
+def test_the_right_goes_with_its_guard(opened, kind):
     opened.kubectl("delete", kind, PLAY_POLICY)
     wait_until(lambda: "cannot patch" in str(scale(opened, 0).error), "the end of the right")
     assert "cannot list" in list_claims(opened, opened.name).error

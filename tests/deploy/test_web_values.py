@@ -49,13 +49,13 @@ URLS = {
 
 
 @pytest.mark.parametrize(("url", "is_valid"), URLS.items(), ids=map(ascii, URLS))
-def test_a_url_is_valid_for_all_or_for_none(deployed, tmp_path, url, is_valid):
-    options = ("--dry-run=client", f"--kubeconfig={deployed.kubeconfig}")
+def test_a_url_is_valid_for_all_or_for_none(tmp_path, url, is_valid):
     values = {"web": {"enabled": True, "url": url}, "crds": False}
-    notes = helm("install", "a", CHART, *options, values=values).stdout.partition("NOTES:")[2]
+    done = helm("template", CHART, "--kube-version=1.36.0", values=values, check=False)
+    assert ("web.url is not valid" in done.stderr) == bool(done.returncode), done.stderr
     assert {
         "installer": saved_by_the_installer(tmp_path, "web.url", url) == url,
-        "chart": "web.url is not valid" not in notes,
+        "chart": done.returncode == 0,
         "plugin": bool(logins._URL.fullmatch(url)),
     } == dict.fromkeys(("installer", "chart", "plugin"), is_valid)
 

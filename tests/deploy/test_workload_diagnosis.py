@@ -106,7 +106,7 @@ def lacks_its_image(den):
 
 
 def went_to_the_sidecar(den):
-    """This is the state that `use` of 0.3.0 has left."""
+    """The workload has a claim, and still has its mount."""
     running(den, item=workload(containers=[container("vpn")]))
     containers = [
         *den.items("deployments")[0]["spec"]["template"]["spec"]["containers"],

@@ -520,17 +520,6 @@ def test_apply_lint_and_doctor_warn_of_a_rolling_update_and_the_command_ends_it(
     home.kubectl("rollout", "status", "deployment/game", "--timeout=90s", timeout=100)
 
 
-def test_the_presets_work_with_an_operator_of_0_3_0(home, monkeypatch):
-    for name, attributes in DEVICES.items():
-        earlier = {key: value for key, value in attributes.items() if key != "inputKind"}
-        monkeypatch.setitem(DEVICES, name, earlier)
-    home.publish(on="mouse headphones keyboard hand")
-    home.apply(workload())
-    home.plugin("use", "game", "--players=2", "--preset=kiosk")
-    assert home.held() == ["hand", "keyboard"]
-    assert '"paired"' not in json.dumps(home.items("resourceclaimtemplates")[0]["spec"])
-
-
 @NEEDS_POLICY
 def test_doctor_names_each_other_cause(home, kubectl):
     home.publish(on="hand", off="remote", taints=[NO_INPUT_NODE | {"value": "toleration-expired"}])

@@ -162,9 +162,11 @@ def test_every_component_can_be_added_and_leaves_nothing_when_it_is_removed(node
     words = ("BOND_KEYS", "LIKEN_STATUS", "METRICS_ADDRESS", "TRUSTED", "spc_t", "/k0s/", "chroot")
     daemonset = operator(node)
     assert [word for word in words if word not in daemonset] == []
-    # With this annotation the script of 0.2.0 would remove them all.
-    assert '"bluetooth.liken.sh/installer"' not in daemonset
+    assert '"bluetooth.liken.sh/installer"' in daemonset
 
+    # An existing installation can carry the other mark.
+    marks = ("bluetooth.liken.sh/installer-", "bluetooth.liken.sh/components=web")
+    node.kubectl("annotate", "daemonsets", "--all", "--namespace=bluetooth-system", *marks)
     node.succeed(f"./install --without {' --without '.join(names)}")
     assert (applied(node), json.loads(operator(node))["spec"]["template"]) == (plain, pod)
     node.kubectl("get", "namespace", "bluetooth-web")
@@ -180,7 +182,6 @@ def test_the_policy_for_the_annotation_is_installed_unless_the_user_has_removed_
     ):
         node.succeed(f"./install {options}")
         assert sum(name.startswith("mutatingadmission") for name in applied(node)) == 2 * is_there
-        assert '"bluetooth.liken.sh/installer"' in operator(node), "0.2.0 would refuse a rollback"
 
 
 @pytest.mark.quick

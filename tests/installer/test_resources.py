@@ -146,7 +146,7 @@ def test_settings_and_edits_with_kubectl_last_until_an_option_changes_them(node)
     assert containers(node) == expected
     saved = node.kubectl.get("configmap", "bluetooth-installer", SYSTEM)["data"]
     assert saved["resources.operator.limits.memory"] == "300Mi"
-    # The script of 0.4.0 applies the default resources in this way, and stops at a conflict.
+    # The script leaves no owner of a field that makes a plain apply stop at a conflict.
     node.succeed("kubectl apply --server-side --dry-run=server -f deploy/install.yaml")
 
     edit("resources", "uinputrelay", "--limits=memory=300Mi")

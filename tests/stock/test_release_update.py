@@ -40,7 +40,7 @@ def test_the_pairing_and_the_pod_survive_an_update_and_a_rollback(stock, in_rele
     released = running_tag(stock)
     before = bond_and_player(stock)
 
-    # The manual of 0.4.0 advises such an edit.
+    # The update has to keep such an edit.
     stock.type(f"sudo kubectl set resources {' '.join(RELAY)} --limits=memory=96Mi")
     stock.type(f"sudo kubectl rollout status {' '.join(RELAY)}")
     install_and_press(stock, "sudo ./install --set debugLogs=true")

@@ -48,7 +48,7 @@ prepare() {
     if [ ! -e $modules ]; then
         { describe; echo "$LISTS_RADIOS"; } >$state/found
     elif ! was "$LISTS_RADIOS"; then
-        # Releases up to 0.5.0 did not list the radios. They have unblocked each one, so a radio that is blocked now
+        # A record without the list of radios means that each one was unblocked, so a radio that is blocked now
         # was probably blocked by the owner.
         [ -e $state/found ] || echo '# format 2' >$state/found
         for switch in $(switches); do echo "seen $(place "$switch")"; done >>$state/found

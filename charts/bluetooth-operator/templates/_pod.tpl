@@ -1,7 +1,4 @@
-{{/*
-The values that the DaemonSets and the page have in common. Each can be absent, because
-"helm upgrade --reuse-values" takes the defaults from the earlier chart.
-*/}}
+{{/* The values that the DaemonSets and the page have in common. Helm removes one that is set to null. */}}
 
 {{/* Changes the pod template .template in place. .prefix is the path of .values, for errors. */}}
 {{- define "bluetooth.podValues" -}}

@@ -10,7 +10,7 @@ that Helm finds nothing to change. Leaving it out instead would make a rollback 
 {{- $marks := dig "metadata" "annotations" dict $found -}}
 {{- $owner := list (get $marks "meta.helm.sh/release-namespace") (get $marks "meta.helm.sh/release-name") -}}
 {{- $isOwn := deepEqual $owner (list .Release.Namespace .Release.Name) -}}
-{{- /* Helm reads this annotation from the cluster, where a release up to 0.5.0 has not set it. */ -}}
+{{- /* Helm reads this annotation from the cluster, where the class can lack it. */ -}}
 {{- $wouldBeDeleted := and $isOwn (not (hasKey $marks "helm.sh/resource-policy")) -}}
 {{- if or $wouldBeDeleted (and .Values.deviceClass (or $isOwn (not $found))) -}}
 {{- if $found }}{{ $_ := set $object "spec" $found.spec }}{{ end -}}

@@ -6,7 +6,7 @@
 {{- $owner := list (get $marks "meta.helm.sh/release-namespace") (get $marks "meta.helm.sh/release-name") -}}
 {{- $isOwn := deepEqual $owner (list .Release.Namespace .Release.Name) -}}
 {{- if not (include "bluetooth.hasWeb" .) -}}
-{{- /* Helm reads the annotation from the cluster, where a release of 0.2.0 has not set it. */ -}}
+{{- /* Helm reads the annotation from the cluster, where the namespace can lack it. */ -}}
 {{- if and $isOwn (not $found.deletionTimestamp) (not (hasKey $marks "helm.sh/resource-policy")) -}}
 {{- $object := fromYaml (first (splitList "\n---\n" (.Files.Get "files/web-page.yaml"))) -}}
 {{- $_ := set $object.metadata "annotations" $keep -}}
@@ -17,6 +17,9 @@
 {{- fail "the namespace bluetooth-web is only for the page and its logins" -}}
 {{- end -}}
 {{- $url := $web.url -}}
+{{- if and $url (not (regexMatch "^(?i)https?://[^\\s\\pZ/#?@]+(/[^\\s\\pZ#?]*)?$" $url)) -}}
+{{- fail "web.url is not valid. An example: --set web.url=https://pads.home.example" -}}
+{{- end -}}
 {{- if and $web.ingress.host (not $url) -}}
 {{- $url = printf "%s://%s" (ternary "http" "https" (empty $web.ingress.tlsSecret)) $web.ingress.host -}}
 {{- end -}}
@@ -54,7 +57,7 @@
 {{- include "bluetooth.podValues" (dict "template" $pod "values" $web "prefix" "web.") -}}
 {{- include "bluetooth.env" (dict "container" (first $pod.spec.containers) "variables" $web.env "path" "web.env" "shared" (keys $data)) -}}
 {{- include "bluetooth.resources" (dict "container" (first $pod.spec.containers) "resources" $.Values.resources) -}}
-{{- /* The image of 0.2.0 ignores EXPOSE and would serve plain HTTP. With this option it does not start. */ -}}
+{{- /* An image that does not know EXPOSE would serve plain HTTP. With this option it does not start. */ -}}
 {{- if eq $expose "https" }}{{ $_ := set (first $pod.spec.containers) "args" (list "--tls") }}{{ end -}}
 {{- $tag := $.Values.images.tag | default $.Chart.AppVersion -}}
 {{- $_ := set (first $pod.spec.containers) "image" (printf "%s/bluetooth-operator:%s" $.Values.images.registry $tag) -}}

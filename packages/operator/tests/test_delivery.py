@@ -126,7 +126,7 @@ async def test_the_joystick_has_fixed_paths_and_only_one_number(prepare, discove
     (claimed,) = prepared_controllers([PreparedClaim(REF, (device,))])
     assert not claimed.moved(MIRRORS)
     assert [node.minor for node in claimed.joysticks] == [1]
-    assert "js0" not in device.annotations["parameters"], "0.5.0 must read the record"
+    assert claimed.parameters.discovery == set(discovery)
 
 
 async def test_the_joystick_of_an_unreadable_record_stays_reserved(prepare):

@@ -54,7 +54,9 @@ async def test_files_are_removed_unless_bluetoothd_has_loaded_them_meanwhile(bui
 
 
 @pytest.mark.parametrize(("marker", "is_blocked"), [(None, True), ("false", False), ("true", True)])
-def test_without_a_peripheral_the_secret_blocks_also_one_of_0_2_0(build, marker, is_blocked):
+def test_without_a_peripheral_the_secret_blocks_even_without_the_annotation(
+    build, marker, is_blocked
+):
     secret = build.secret(info=b"[General]\nBlocked=true\n")
     secret["metadata"]["annotations"] = {names.BLOCKED_ANNOTATION: marker} if marker else {}
     cluster = replace(build.cluster(peripherals=[]), bonds={PAD: parse_secret(secret)})

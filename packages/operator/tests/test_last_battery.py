@@ -61,7 +61,7 @@ def test_a_reading_of_0_is_looked_at_again(build):
     assert plan(world).next_deadline == NOW + IGNORE_ZERO_FOR - 5
 
 
-def test_the_charge_in_a_status_of_0_2_0_is_kept(build):
+def test_the_charge_in_a_status_without_last_battery_is_kept(build):
     before = PeripheralStatus(address=PAD.colons, battery=4)
     assert status_of(world_of(build, before, OFF, 60)).last_battery == replace(LOW, time=AT_NOW)
 

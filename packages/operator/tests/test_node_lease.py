@@ -129,20 +129,6 @@ async def test_a_node_that_joins_is_not_abandoned_although_the_last_list_lacks_i
     assert len(one.network.requests) - before <= 2
 
 
-async def test_an_operator_of_0_1_0_never_leads_beside_the_elected_one(start) -> None:
-    """It lists the Leases every 15 s, and leads if its own has the first name."""
-    new = start("zebra")
-    server, label = new.server, {"app.kubernetes.io/name": "bluetooth-operator"}
-    server.create(LEASES, {"metadata": {"name": "0-old", "labels": label}, "spec": {}})
-    leaders = []
-    for _ in range(8):
-        server.update(LEASES, "0-old", spec={"renewTime": str(now())})
-        first = min(name for kind, name in server.stored if kind == "Lease")
-        await asyncio.sleep(15)
-        leaders.append(["old"] * (first == "0-old") + ["new"] * (new.operators is not None))
-    assert leaders == [["old"], [], [], [], ["new"], ["new"], ["new"], ["new"]]
-
-
 @pytest.mark.parametrize(
     ("error", "wait", "api_reachable"),
     [(Unavailable("500"), 5, False), (Unavailable("429", retry_after=40), 40, False), (Forbidden("403"), 15, True)],

@@ -136,10 +136,10 @@ def test_a_game_for_one_player_gets_the_oldest_pad_that_is_on(build):
     assert published(both_on(build, [(2026, 2026), (2020, 2020)]))[0].name == HIGH.dashes
 
 
-async def test_with_the_order_paired_a_pad_that_is_off_comes_last_and_0_3_0_reads_the_record(build):
+async def test_with_the_order_paired_a_pad_that_is_off_comes_last(build):
     (first, _), records = await prepare(home(build, HIGH), NAMED | {"order": "paired"}, LOW, HIGH)
     assert players(records)[HIGH] == ("pad-1", 1)
-    assert json.loads(first.annotations["parameters"])["order"] == "connected"
+    assert json.loads(first.annotations["parameters"])["order"] == "paired"
 
 
 @pytest.mark.parametrize(

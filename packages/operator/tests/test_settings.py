@@ -140,14 +140,6 @@ def test_a_pod_keeps_the_settings_of_its_start_when_the_privacy_changes(tmp_path
     assert files.read(tmp_path).problems == ()
 
 
-def test_the_manifests_of_0_2_0_get_their_settings_through_the_sidecar(tmp_path):
-    (tmp_path / "settings/sidecar").mkdir(parents=True)
-    (tmp_path / "settings/sidecar/main.conf").write_text("KeySize=16\nAlwaysPairable=true")
-    files.begin(tmp_path, tmp_path / "not-mounted")
-    found = parse_key_file((tmp_path / "settings/main.conf").read_bytes())
-    assert (found["GATT"], "AlwaysPairable" in found["General"]) == ({"KeySize": "16"}, False)
-
-
 def test_the_adapter_stays_ready_and_it_and_doctor_show_the_line(build):
     settings = check({"input.conf": b"[General]\nIdleTimeout=15 min"})
     (write,) = adapters(replace(build.world(), settings=settings))

@@ -15,7 +15,7 @@ CASES = {
     "the user declines": ({"keys": ["1", "", "n"]}, False, 'from "Den" to "Nintendo Den"?'),
     "a key before the question": ({"keys": ["1", "y", "n"]}, False, "Press y or n."),
     "the radio keeps its name": ({"reported": "Den"}, True, "has not confirmed"),
-    "an older operator": ({"reported": ""}, True, "has not confirmed"),
+    "no name is reported": ({"reported": ""}, True, "has not confirmed"),
     "no permission": (
         {"patch": refused("Forbidden"), "keys": ["1"]},
         False,

@@ -145,7 +145,7 @@ def test_a_device_that_was_being_unpaired_returns_blocked_and_requests_are_left_
 @pytest.mark.parametrize(
     ("status", "recorded", "expected"),
     [({"pairedAt": "2026"}, {}, "2020"), ({"pairedAt": "2026"}, {FIRST: "2019"}, "2019"), ({}, {}, None)],
-    ids=["a Secret of 0.4.0", "restored before", "imported"],
+    ids=["a Secret without the time", "restored before", "imported"],
 )  # fmt: skip
 def test_a_backup_records_the_time_of_the_first_pairing(status, recorded, expected):
     name = "a0-ab-51-33-b7-12"

@@ -1,4 +1,4 @@
-"""A backup that is restored on another cluster with kubectl alone, as the manual of 0.2.0 did."""
+"""A backup that is restored on another cluster with kubectl alone."""
 
 from __future__ import annotations
 

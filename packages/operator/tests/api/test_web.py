@@ -218,7 +218,8 @@ async def test_it_says_what_does_not_answer_and_recovers(system, phone, api, log
         await phone.press("Cancel")
 
         # As the page makes it, but with the shortest window.
-        metadata = {"name": "short", "namespace": system.namespace, "labels": {OWN: ""}}
+        labels = {OWN: request["metadata"]["labels"][OWN]}
+        metadata = {"name": "short", "namespace": system.namespace, "labels": labels}
         spec = {"adapter": RADIO.dashes, "windowSeconds": 15}
         short = {**request, "metadata": metadata, "spec": spec}
         await phone.sees("Your controllers")

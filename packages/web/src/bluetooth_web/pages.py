@@ -56,8 +56,7 @@ def household(cluster: Cluster, mark: str) -> dict[str, Any]:
     controllers = sorted(Controller.all_of(cluster.peripherals.items.values(), now), key=_order)
     radios = sorted(map(Radio.of, cluster.adapters.items.values()), key=_order)
     requests = cluster.requests.items.values()
-    # On a request that release 0.2.0 created, the label is empty. Every login sees such a request.
-    own = (item for item in requests if item["metadata"]["labels"][OWN] in (mark, ""))
+    own = (item for item in requests if item["metadata"]["labels"][OWN] == mark)
     shown = [controller for controller in controllers if has_radio(controller.radio)]
     aliases = {controller.address: controller.alias for controller in shown}
     pairings = (Pairing.of(item, now, taken_by_others(item, requests), aliases) for item in own)

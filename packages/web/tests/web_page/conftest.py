@@ -9,6 +9,7 @@ from datetime import datetime
 import aiohttp
 import pytest
 from bluetooth_web.cluster import ADAPTERS, OWN, PERIPHERALS, REQUESTS
+from bluetooth_web.invitation_exchange import label_of
 from bluetooth_web.server import serve
 from bluetooth_web.settings import ACTIONS, Settings
 from draplugin.kube import SECRETS
@@ -32,8 +33,9 @@ def login(name, key, value, *, type=LOGIN, **metadata):  # noqa: A002
 
 
 def request(name, radio=DEN, *, phase="Open", device="", **metadata):
+    labels = {OWN: label_of(login("ann", "session", SESSION))}
     return {
-        "metadata": {"name": name, "namespace": "home", "labels": {OWN: ""}} | metadata,
+        "metadata": {"name": name, "namespace": "home", "labels": labels} | metadata,
         "spec": {"adapter": radio, "device": device},
         "status": {"phase": phase, "observedGeneration": 1, "seen": [{"address": HEARD}]},
     }

@@ -2,8 +2,7 @@
 
 RBAC cannot limit what a patch changes. With a Role alone, the page could replace the workload's
 image, or ask for a thousand replicas. So each right is granted only while its admission policy is
-in force. The two rights have separate Roles and policies, because a rollback to a release without
-"play" restores that release's policy for restarts.
+in force. The two rights have separate Roles and policies.
 """
 
 from __future__ import annotations

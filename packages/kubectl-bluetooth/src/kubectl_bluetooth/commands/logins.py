@@ -16,7 +16,7 @@ from ..model.text import folded, readable
 from ..problem import OK, Problem
 from ..terminal import NARROW, Terminal
 
-# The installer and the notes of the Helm chart check the setting web.url by the same rule.
+# The installer and the Helm chart check the setting web.url by the same rule.
 _URL = re.compile(r"(?P<origin>https?://[^\s/#?@]+)(?P<path>/[^\s#?]*)?", re.IGNORECASE)
 
 

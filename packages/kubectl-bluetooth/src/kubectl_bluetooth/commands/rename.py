@@ -30,7 +30,7 @@ def rename(kubectl: Kubectl, terminal: Terminal, device: str, name: str, yes: bo
     for program in broken:
         text = f"{program.workload} selects it by the name {known.label}, and will not find it"
         terminal.say(f"{text} at its next start.", "yellow")
-    # Without a terminal the command goes on, as scripts for earlier releases expect.
+    # Without a terminal the command goes on, because nobody could answer.
     if broken and terminal.interactive and not (yes or terminal.confirm("Rename it anyway?", "")):
         raise Problem("Nothing was changed.", UNFINISHED)
     kubectl.patch(PERIPHERALS, known.name, {"alias": name or None})

@@ -31,7 +31,7 @@ class Charge:
         """Return the charge from the status of a Peripheral, or None if no charge is known.
 
         `last` is `status.lastBattery`. Without it the result is the current percentage, `present`,
-        which is all that operators up to 0.2.0 report.
+        which is all that a status in the format of liken's Go operator contains.
         """
         if not last or "percentage" not in last:
             return None if present is None else cls(present)

@@ -24,8 +24,7 @@ CERTIFICATE = "bluetooth-web-certificate"
 # How long an invitation can be used, in seconds.
 VALID_FOR = 600
 _NAME = f"{GROUP}/name"
-# The annotation with the version of the format. A Secret without it is from release 0.2.0, and has
-# the same format.
+# The annotation with the version of the format. A Secret without it has the same format.
 _MARKER = f"{GROUP}/format"
 _FORMAT = "2"
 

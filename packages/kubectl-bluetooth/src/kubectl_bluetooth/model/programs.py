@@ -190,7 +190,7 @@ def revision_of(template: Object) -> int:
     """Return the revision number that `kubectl bluetooth use` has recorded on a claim template.
 
     Among the templates of a workload, the highest number marks the user's latest choice. A missing
-    or invalid number counts as 0. The templates of release 0.3.0 carry no number.
+    or invalid number counts as 0.
     """
     text = annotations_of(template).get(REVISION, "")
     return int(text) if text.isdecimal() and len(text) < 10 else 0

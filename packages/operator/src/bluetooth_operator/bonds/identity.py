@@ -26,8 +26,7 @@ from ..world import Privacy
 from .encryption import Keyring
 
 PRIVACY = "privacy"
-# The format marker is a separate file, because release 0.2.0 reads each further word in the file
-# PRIVACY as an address.
+# The format marker is a separate file, because each further word in the file PRIVACY is an address.
 _MARKER = "privacy.format"
 
 
@@ -152,7 +151,7 @@ def read_privacy(root: Path) -> Privacy:
     Privacy is off if no valid setting is stored. If the file is in the format of a later release,
     the result's `problem` says so.
     """
-    with suppress(OSError):  # 0.2.0 writes no marker
+    with suppress(OSError):  # the marker can be missing
         if problem := format_problem((root / _MARKER).read_text(errors="replace").strip()):
             return Privacy(problem=f"the file {root / PRIVACY} cannot be read: {problem}")
     try:

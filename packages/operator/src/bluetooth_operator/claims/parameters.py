@@ -151,13 +151,10 @@ class Parameters:
         members = {
             "inputs": sorted(self.inputs or ()),
             "axes": axes,
-            # An earlier release does not know js0. The resulting number is recorded instead.
-            "discovery": sorted({JOYDEV if word == JS0 else word for word in self.discovery}),
+            "discovery": sorted(self.discovery),
             "feedback": sorted(self.feedback),
             "lights": self.lights.to_json(),
-            # After a rollback, an earlier release would evict the pod for an order that it does not
-            # know. The resulting place and group are recorded too, and only they count.
-            "order": CONNECTED if self.puts_connected_first else self.order,
+            "order": self.order,
         }
         given: dict[str, object] = {name: value for name, value in members.items() if value}
         switches = {"hostUsers": self.host_users, "wakePress": self.wake_press}

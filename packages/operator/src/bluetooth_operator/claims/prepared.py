@@ -32,15 +32,15 @@ from .user_namespace import BY_NUMBER
 ADDRESS = "address"
 PARAMETERS = "parameters"
 NODES = "nodes"
-# These three annotations exist only for claims with `discovery`. An earlier release ignores them.
+# These three annotations exist only for claims with `discovery`.
 FOLDER = "folder"
 NUMBERED_FOLDER = "numbered-folder"
 JOYSTICKS = "joysticks"
 # This annotation exists only if the parameter `order` is set, and is not `address`.
 PLACE = "place"
-# This one exists only for a gamepad that may change its player. An earlier release ignores it.
+# This one exists only for a gamepad that may change its player.
 GROUP = "group"
-# This one exists only for a gamepad with `discovery: [js0]`. An earlier release ignores it.
+# This one exists only for a gamepad with `discovery: [js0]`.
 JS_NUMBER = "js-number"
 _FORMAT = "format"
 _DEMAND = "demand"

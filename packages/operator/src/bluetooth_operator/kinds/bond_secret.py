@@ -66,7 +66,7 @@ class StoredBond:
     # For a held key, which waits for a user's decision, its receipt. Empty in an ordinary Secret.
     held: str = ""
     # When the device was first paired, as an RFC 3339 time. It is empty for an imported bond, and
-    # for a Secret that a release up to 0.4.0 has written.
+    # for a Secret that does not record it.
     first_paired_at: str = ""
 
     @property
@@ -141,7 +141,7 @@ def parse_secret(raw: RawObject) -> StoredBond:
     if problem := format_problem(annotations.get(names.FORMAT_ANNOTATION)):
         return replace(bond, problem=problem, refusal=problem, remedy="Update the operator.")
     bond = _with_data(replace(bond, key=metadata.label(names.KEY_LABEL)), raw.get("data"))
-    # Releases up to 0.2.0 write no annotation, so only bluetoothd's own file shows the block.
+    # In a Secret without the annotation, only bluetoothd's own file shows the block.
     is_blocked = marker is None and b"\nBlocked=true" in bond.files.get("info", b"")
     return replace(bond, is_blocked=True) if is_blocked else bond
 

@@ -14,8 +14,7 @@ from .adapter import Adapter
 def is_unmigrated(adapter: Adapter) -> bool:
     """Return whether an Adapter still belongs to liken's Go operator, judging by its finalizers.
 
-    An Adapter that release 0.1.0 has adopted carries the finalizers of both operators, and belongs
-    to this operator.
+    An Adapter with the finalizers of both operators belongs to this operator.
     """
     has_finalizer = adapter.metadata.has_finalizer
     return has_finalizer(names.GO_ADAPTER_FINALIZER) and not has_finalizer(names.ADAPTER_FINALIZER)

@@ -14,6 +14,7 @@ from ...cluster import read_cluster
 from ...cluster.kubectl import Kubectl, KubectlError, Object
 from ...model.finding import Finding, Unchecked
 from ...model.objects import PERIPHERALS, Peripheral
+from ...model.operator_release import too_old
 from ...problem import OK, UNFINISHED
 from ...terminal import Terminal
 from ...terminal.output import write
@@ -39,6 +40,8 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str, *, shows_all: bool
     # checks would report the same error.
     findings = list(kubernetes(kubectl.run("version", "--output=json")))
     pods = running_operators(kubectl)
+    if about_release := too_old(pods or ()):
+        findings.append(Finding("warning", about_release))
     served = None if pods is None else {pod["spec"]["nodeName"] for pod in pods}
     left, about_keys = find_keys_elsewhere(kubectl.without_namespace())
     about_rights = who_may_read_keys(kubectl)

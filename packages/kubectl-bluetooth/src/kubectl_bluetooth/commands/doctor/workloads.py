@@ -108,7 +108,7 @@ def _about_rivals(cluster: Cluster, program: Program) -> Iterator[Finding]:
 def _without_joydev(cluster: Cluster, program: Program) -> Iterator[Finding]:
     """Yield a warning if `use` has given a workload a gamepad, but not its file /dev/input/jsN.
 
-    Release 0.4.0 did that with --preset kiosk, and `use` does it for a gamepad of an unknown kind.
+    A stored template for the preset kiosk can lack it, as does that for a device of unknown kind.
     """
     if not program.templates or Selection.of(program.templates[0]).is_reader:
         return

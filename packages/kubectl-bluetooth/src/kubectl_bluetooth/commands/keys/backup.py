@@ -85,7 +85,7 @@ def _marked(secret: Object, peripheral: Object | None) -> Object:
     """Return the Secret of a bond with the annotations that a restore needs from its Peripheral.
 
     They say whether the device is blocked, which the operator may not have copied to the Secret
-    yet, and when it was first paired, which releases up to 0.4.0 did not record there. Other
+    yet, and when it was first paired, which not every Secret records. Other
     Secrets, and a bond without a Peripheral, are returned unchanged.
     """
     if stored_keys.role(secret["metadata"]["name"]) != "bond" or peripheral is None:

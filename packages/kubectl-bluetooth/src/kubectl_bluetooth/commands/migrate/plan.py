@@ -154,8 +154,8 @@ def _create(namespace: str, copy: Copy) -> Step:
 def _time_of_pairing(peripheral: Object) -> Iterator[Step]:
     """Yield a step that sets `status.pairedAt` of a Go operator's Peripheral, if it lacks a time.
 
-    The Go operator stores the time of the pairing in `status.bond`, which the CRD of release 0.1.0
-    hides. That time equals the creation time of the Peripheral, so the step uses the latter.
+    The Go operator stores the time of the pairing in `status.bond`, which a CRD without that field
+    drops. That time equals the creation time of the Peripheral, so the step uses the latter.
     """
     status = peripheral.get("status", {})
     if go_operator.owners(peripheral) and not (status.get("pairedAt") or "bond" in status):

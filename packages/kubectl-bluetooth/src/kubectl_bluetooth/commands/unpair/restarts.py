@@ -23,8 +23,7 @@ from ...problem import Problem
 from ...terminal import Terminal
 
 _TIMEOUT = 120  # seconds
-# How long to wait until the ResourceSlice shows the unpairing. Release 0.4.0 never shows it on a
-# cluster without device taints.
+# How long to wait until the ResourceSlice shows the unpairing.
 _PUBLISHED_WITHIN = 5.0  # seconds
 _INTERVAL = 0.5  # seconds
 

@@ -1,7 +1,6 @@
 """Reconstructs the arguments of `kubectl bluetooth use` from the claim template that it created.
 
-Nothing stores these arguments. They are derived from the template's requests and parameters, so
-this also works for the templates of release 0.3.0.
+Nothing stores these arguments. They are derived from the template's requests and parameters.
 """
 
 from __future__ import annotations
@@ -18,7 +17,7 @@ DEVICE_CLASS = "bluetooth-input"
 SWITCHED_ON = "switchedOn"
 # The word in the claim parameter `discovery` that numbers the files jsN from 0.
 JS0 = "js0"
-# Marks a template for `use --fixed-order`, whose spec equals that of an earlier release.
+# Marks a template for `use --fixed-order`, because a stored `order: paired` alone does not show it.
 FIXED_ORDER_ANNOTATION = f"{GROUP}/fixed-order"
 
 

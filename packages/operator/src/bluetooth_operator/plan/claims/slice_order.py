@@ -51,7 +51,7 @@ def _rank(world: World, controller: Controller) -> tuple[bool, bool, float]:
 def _first_paired_at(world: World, controller: Controller) -> float:
     """Return the time of a controller's first pairing in seconds since the epoch, or 0.
 
-    The Secret records that time, so it outlasts a restore. For a Secret of an earlier release, the
+    The Secret records that time, so it outlasts a restore. For a Secret without that time, the
     creation of the Peripheral counts, because `status.pairedAt` changes with each pairing. The time
     of an imported bond is not known.
     """

@@ -403,7 +403,8 @@ def manifests(session: nox.Session) -> None:
 @nox.session(venv_backend="none", default=False)
 def release(session: nox.Session) -> None:
     """Check a release and print the commands that push its tags; `-- --publish` runs them."""
-    run(session, "pytest", "-q", "-m", UNIT, "tests/repository", "tests/deploy", "tools")
+    folders = ("tests/repository", "tests/deploy", "tests/releases", "tests/stored", "tools")
+    run(session, "pytest", "-q", "-m", UNIT, *folders)
     run(session, "python", "-m", "tools.release", *session.posargs)
 
 
@@ -422,10 +423,23 @@ def publish(session: nox.Session) -> None:
     run(session, "python", "-m", "tools.publishing", "publish", *session.posargs)
 
 
+@nox.session(name="stored-samples", venv_backend="none", default=False)
+def stored_samples(session: nox.Session) -> None:
+    """Add a sample to tests/stored for each new shape of data that the code writes."""
+    run(session, "python", "-m", "tools.compatibility", "samples")
+
+
+@nox.session(venv_backend="none", default=False)
+def interface(session: nox.Session) -> None:
+    """List the flags, JSON keys, metrics, fields and Helm values in tests/releases."""
+    run(session, "python", "-m", "tools.compatibility", "interface")
+
+
 @nox.session(name="record-release", venv_backend="none", default=False)
 def record_release(session: nox.Session) -> None:
-    """Record the API, the examples and the stored formats of this version in tests/releases."""
-    run(session, "python", "-m", "tools.compatibility", *session.posargs)
+    """Replace the examples in tests/releases, and close the stored samples of this version."""
+    run(session, "python", "-m", "tools.compatibility", "samples")
+    run(session, "python", "-m", "tools.compatibility", "examples")
 
 
 @nox.session(default=False)

@@ -74,14 +74,14 @@ def test_undo_blocks_what_was_found_blocked_and_the_next_installation_starts_ane
     assert node.blocked() == set()
 
 
-@pytest.mark.parametrize("record", [None, "0.3.0", "0.5.0"])
+@pytest.mark.parametrize("record", [None, "0.3.0"])
 def test_an_update_from_a_release_that_listed_no_radios_keeps_the_owners_block(node, record):
     node.plug_in("built-in", blocked=False)
     node.prepare()
     found = node.root / STATE / "found"
     found.unlink()
     if record:
-        shutil.copy(ROOT / f"tests/releases/{record}/data/installer-found", found)
+        shutil.copy(ROOT / f"tests/stored/{record}/installer-found", found)
     node.set("built-in", blocked=True)
     node.prepare()
     node.plug_in("dongle", blocked=True)

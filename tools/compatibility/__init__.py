@@ -1,4 +1,4 @@
-"""Record the interfaces and stored formats of a release, so that tests can check later code.
+"""Record the interface, the examples and the stored data, so that tests can check later code.
 
-docs/contributing/compatibility.md describes the promises, and tests/releases contains the records.
+docs/contributing/compatibility.md describes the promises.
 """

@@ -65,7 +65,7 @@ def repository(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Repository:
     made.write("images.yaml", IMAGES)
     for package in ("operator", "other"):
         made.write(f"packages/{package}/src/{package}/__init__.py", '__version__ = "1.0.0"\n')
-    made.write("tests/releases/1.0.0/api.txt", "")
+    made.write("tests/releases/1.0.0/examples/other-1.txt", "")
     made.commit()
     assert list(release.problems()) == []
     return made

@@ -15,7 +15,7 @@ from harness.cluster.controlplane import start
 
 COMMANDS = ("kubectl get peripherals", "kubectl bluetooth list", "kubectl bluetooth version")
 ROUNDS = 15
-SAMPLE = Path("tests/releases/0.2.0/data/peripheral.json")
+SAMPLE = Path("tests/stored/0.4.0/peripheral.json")
 
 
 def cpu_seconds(command: str, environment: dict[str, str]) -> float:

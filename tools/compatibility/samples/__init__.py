@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
+from .. import layers
 from . import (
     backup,
     claim_options,
@@ -20,12 +22,15 @@ from . import (
 )
 from .gamepad import BOND, MIRROR, OBSERVED, SNAPSHOT, world
 
-__all__ = ["BOND", "MIRROR", "OBSERVED", "SNAPSHOT", "world", "write"]
+__all__ = ["BOND", "MIRROR", "OBSERVED", "SNAPSHOT", "world", "written"]
 
 
-def write(folder: Path) -> None:
-    """Write all samples to a folder."""
-    gamepad.write(folder)  # first, because it writes the key file
+def written() -> dict[str, bytes]:
+    """Return all samples as the code writes them, by name."""
     others = (backup, claim_options, drivers, fleet, identity, installer, keys, logins, workloads)
-    for module in (*others, hidraw_and_cable, players):
-        module.write(folder)
+    with TemporaryDirectory() as name:
+        folder = Path(name)
+        gamepad.write(folder)  # first, because it writes the key file
+        for module in (*others, hidraw_and_cable, players):
+            module.write(folder)
+        return layers.read(folder)

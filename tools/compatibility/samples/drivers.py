@@ -35,7 +35,7 @@ def write(folder: Path) -> None:
 
 def _slices() -> dict[str, object]:
     """Return a slice of a named owner with the question whether it is in use, and with the answer."""
-    pool = Pool(_DRIVER, "node-1", _owner="usb")
+    pool = Pool(_DRIVER, "node-1", owner="usb")
     published = slice_object(pool, pool.slice_name(), [{"name": "desk"}], 1, 1, "node-uid")
     asked = _ownership.with_question(published)
     with mock.patch.object(_ownership, "_process_id", return_value="0a1b2c3d4e5f-7"):

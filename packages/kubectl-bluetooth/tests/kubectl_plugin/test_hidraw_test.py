@@ -83,7 +83,7 @@ def test_the_claim_and_the_pod_ask_for_the_device_only_with_the_option(hidraw):
 )
 def test_a_pad_without_the_attribute_is_explained_before_the_other_checks(answer, message):
     answers = {
-        "get": changed(claims=[]),
+        "get": changed(claims=[], pods=[]),
         "get resourceslices": answer,
         "get deviceclasses": refused("NotFound"),
     }

@@ -1,7 +1,15 @@
 """The plugin says when the operator is older than the previous release."""
 
+from dataclasses import replace
+from unittest.mock import Mock
+
 import pytest
+from kubectl_bluetooth.commands.doctor import page
+from kubectl_bluetooth.commands.use import command
 from kubectl_bluetooth.model.operator_release import too_old
+from kubectl_bluetooth.model.programs import program_of
+
+from .household import GAME, household, stopped
 
 
 def operator(image, container="operator"):
@@ -40,3 +48,26 @@ def test_several_operators_give_one_sentence_about_the_oldest():
 def test_other_pods_say_nothing_about_the_operator():
     pods = [operator("other-bluetooth-operator:0.1.0"), operator("bluetooth-operator:0.1.0", "web")]
     assert too_old(pods) == ""
+
+
+def test_use_says_it_below_its_plan():
+    cluster = household("red", game=stopped())
+    program = program_of(cluster, GAME)
+    (container,) = program.item["spec"]["template"]["spec"]["containers"]
+    goal = command._Goal(program.item, program.templates[0], container, False, (), "")
+    pod = operator("bluetooth-operator:0.4.0")
+    cluster = replace(cluster, pods={"bluetooth-system/operator": pod})
+    assert too_old([pod]) in command._notes(cluster, program, goal)
+
+
+def test_doctor_reports_a_policy_of_the_page_that_lacks_its_limits():
+    def items(kind):
+        spec = {"validationActions": ["Deny"], "variables": []}
+        return [
+            {"metadata": {"name": name}, "spec": spec | {"policyName": name}}
+            for name in page._POLICIES
+        ]
+
+    findings = list(page._guards(Mock(items=items), {}))
+    assert [finding.status for finding in findings] == ["problem"] * 3
+    assert "does not limit RADIOS" in findings[0].text

@@ -200,7 +200,7 @@ def test_watch_shows_a_changing_table(start: Start, columns: int) -> None:
     session = start([["get resourceclaims", {"items": []}, []]], "watch", columns=columns)
     session.expect("No device is paired.")
     session.send(READY)
-    session.expect("games/claim-c1")
+    session.expect("games/player")
     session.press("\x03")
     assert session.finish() == problem.INTERRUPTED
     assert max(map(len, session.plain.splitlines())) <= columns

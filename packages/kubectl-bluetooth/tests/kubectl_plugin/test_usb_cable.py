@@ -21,7 +21,9 @@ PATCH = f"""kubectl patch peripheral {NAME} --type=merge -p '{{"spec":{{"useCabl
 
 def with_link(status, reason, message="", **more):
     connected = {"type": "Connected", "status": status, "reason": reason, "message": message}
-    return changed(conditions=[{"type": "Ready", "status": "True"}, connected], claims=[], **more)
+    return changed(
+        conditions=[{"type": "Ready", "status": "True"}, connected], claims=[], pods=[], **more
+    )
 
 
 USED = with_link("True", "ConnectedByCable", "It is on its cable.")

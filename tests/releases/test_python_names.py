@@ -16,6 +16,9 @@ INTENDED = {
     "bluezclient richer_bond: Public object points to a different kind of object",
     "bluezclient KernelAdapter: Public object was removed",
     "bluezclient kernel_adapters: Public object was removed",
+    "draplugin CONSUMER: Public object was removed",
+    "draplugin POLL: Public object was removed",
+    "draplugin TIMEOUT: Public object was removed",
 }
 
 
@@ -28,7 +31,7 @@ def test_the_libraries_break_only_what_has_an_upgrade_step(tmp_path):
 
 LIBRARY = {
     "__init__.py": "from lib._core import Error, Lost, pair\n__all__ = ['Error', 'Lost', 'pair']",
-    "_core.py": "class Error(Exception): ...\nclass Lost(Error): ...\ndef pair(pad): ...",
+    "_core.py": "class Error(Exception): ...\nclass Lost(Error): ...\ndef pair(pad, *, _now=0): ...",
     "listed.py": "def shown(): ...",
     "partly.py": "def chosen(): ...\ndef accidental(): ...",
 }
@@ -39,11 +42,12 @@ REFERENCE = "::: lib\n::: lib.listed\n::: lib.partly.chosen\n"
     ("old", "new", "found"),
     [
         ("_core", "_moved", None),
+        (", *, _now=0", "", None),
         ("accidental", "other", None),
         ("pair", "bond", "lib pair: Public object was removed"),
         ("shown", "other", "lib shown: Public object was removed"),
         ("chosen", "other", "lib chosen: Public object was removed"),
-        ("(pad)", "()", "lib pair(pad): Parameter was removed"),
+        ("(pad, ", "(", "lib pair(pad): Parameter was removed"),
         ("Lost(Error)", "Lost(Exception)", "lib Lost: Base class was removed"),
         ("Error(Exception)", "Error", "lib Error: Base class was removed"),
     ],

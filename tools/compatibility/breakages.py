@@ -35,10 +35,12 @@ def _name(breakage: griffe.Breakage) -> str:
 
 
 def _is_harmless(breakage: griffe.Breakage, library: str, shown: set[str]) -> bool:
-    """Return whether a removed base class has only moved, or is not in the reference.
+    """Return whether a change concerns a private parameter, or a private or moved base class.
 
     griffe identifies a base class by the module that defines it, even if that module is private.
     """
+    if isinstance(breakage.old_value, griffe.Parameter):
+        return breakage.old_value.name.startswith("_")
     if breakage.kind is not griffe.BreakageKind.CLASS_REMOVED_BASE:
         return False
     (base,) = breakage.old_value

@@ -12,9 +12,9 @@ from pathlib import Path
 from typing import Any
 
 # The programs that write such an archive, and that build its BlueZ.
-PROGRAMS = ("apt-get", "bzip2", "gcc", "gpg", "gpg-agent", "make")
-# Code of src/device.c that the image's build corrects.
-FAULT = "timeout_remove(dev->auth_retry_id); dev->auth_retry_id = 0; dev->auth_failures = 0; }"
+PROGRAMS = ("apt-get", "bzip2", "gcc", "gpg", "gpg-agent", "make", "patch")
+# The date of every source, which Debian takes from the changelog of a package.
+SOURCE_DAY = "2014-12-24"
 _MAKEFILE = "src/builtin.h:\nsrc/bluetoothd monitor/btmon:\n\tgcc -o $@ main.c\n"
 
 
@@ -49,7 +49,6 @@ def _add_package(
     version: str,
     *,
     name: str = "bluez-source",
-    device: str = FAULT,
     code: str = "",
     more: Mapping[str, str] | None = None,
 ) -> str:
@@ -58,8 +57,6 @@ def _add_package(
         "configure": "#!/bin/sh",
         "Makefile": _MAKEFILE,
         "main.c": f'#include <stdio.h>\nint main(void) {{ puts("{version}"); {code} }}',
-        "src/adapter.c": "",
-        "src/device.c": device,
         "src/bluetoothd": "Debian's program for amd64",
         "monitor/btmon": "Debian's program for amd64",
         **(more or {}),
@@ -71,7 +68,8 @@ def _add_package(
     _write(folder / "bluez", source)
     tree = folder / "tree"
     _write(tree, {"DEBIAN/control": control, "usr/share/doc/bluez-source/copyright": "GPL"})
-    shutil.make_archive(f"{tree}/usr/src/bluez", "bztar", folder, "bluez")
+    tarball = shutil.make_archive(f"{tree}/usr/src/bluez", "bztar", folder, "bluez")
+    subprocess.run(["touch", f"--date={SOURCE_DAY}T12:00Z", tarball], check=True)
     subprocess.run(
         ["dpkg-deb", "--nocheck", "-Znone", "-b", tree, folder / "source.deb"], check=True
     )

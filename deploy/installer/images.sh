@@ -133,8 +133,8 @@ The messages above give the reason. If a download has failed, run the same comma
 To continue with your present images, which needs no build, run: $keep}"
 }
 
-# Prints a warning if the image's BlueZ is not Debian's newest, or if this release was not tested
-# with it. The installation continues, because security updates have to reach the node.
+# Prints a warning if the image's BlueZ is not Debian's newest, lacks a patch, or was not tested with
+# this release. The installation continues, because security updates have to reach the node.
 report_bluez() {
     description=$($builder run --rm --network=none --entrypoint cat "$1" /etc/bluetooth/image /etc/bluetooth/warning || true)
     package=$(echo "$description" | sed -n '1s/ .*//p')

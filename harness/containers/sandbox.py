@@ -60,6 +60,7 @@ class Pod:
             subprocess.run([*compiler, str(source)], check=True)
         (programs / "etc/bluetooth").mkdir(parents=True)
         (programs / "etc/bluetooth/image").touch()
+        (programs / "etc/bluetooth/warning").touch()
         for name in ("main.conf", "input.conf"):
             (programs / "etc/bluetooth" / name).symlink_to(f"/var/lib/bluetooth/settings/{name}")
         return cls(bus, media, programs)

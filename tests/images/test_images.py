@@ -40,7 +40,7 @@ COMMANDS = {
         "dbus-daemon --version": "^D-Bus Message Bus Daemon",
         "xdg-dbus-proxy --version": "^xdg-dbus-proxy",
         "btmon --version": r"^5\.",
-        "cat /etc/bluetooth/image": r"^5\.\S+ \d{4}-\d\d-\d\d( 5\.\d+)+$",
+        "cat /etc/bluetooth/image": r"^5\.\S+( \d{4}-\d\d-\d\d){2}( 5\.\d+)+$",
         "bash --version": "^GNU bash",
         "setpriv --version": "util-linux",
         "mount --version": "util-linux",
@@ -194,6 +194,7 @@ def test_the_image_names_the_bluez_that_runs_and_all_else_is_from_debian_stable(
         package = (image.root / "etc/bluetooth/image").read_text().split()[0]
         assert package.startswith(f"{running}-")
         assert image.run("btmon", "--version") == running
+        assert "missing" not in (image.root / "usr/share/doc/bluez/changes/outcomes").read_text()
         assert f"Version: {package}\n" in (image.root / "var/lib/dpkg/status.d/bluez").read_text()
         assert (image.root / "etc/debian_version").read_text().startswith("13.")
 

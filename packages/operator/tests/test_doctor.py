@@ -176,7 +176,9 @@ def test_the_advice_on_cdi_asks_the_runtime_of_the_kubelet():
 @pytest.mark.parametrize(
     ("line", "status", "words", "advice"),
     [
-        ("5.87-2 2026-11-30\n", OK, "BlueZ 5.87-2, from Debian's packages of 2026-11-30: 1 day old", ""),
+        ("5.87-2 2026-11-30\n", OK, "from Debian's packages of 2026-11-30: 1 day old", ""),
+        ("5.87-2 2026-11-30 2026-08-01\n", OK, "BlueZ 5.87-2. Its source is of 2026-08-01: 122 days old", ""),
+        ("5.87-2 2026-11-30 2026-08-01\n", OK, "packages of 2026-11-30: 1 day old", ""),
         ("5.87-2 2026-09-02\n", OK, "90 days old", "sudo ./install --rebuild"),
         ("5.87-2 2027-01-01\n", OK, " 0 days old", ""),
         ("5.87-2 \n", OK, "BlueZ 5.87-2. The age of its packages is not known", ""),
@@ -191,6 +193,15 @@ def test_the_bluez_of_the_image_is_shown_with_its_age(line, status, words, advic
     assert [(each.status, each.command) for each in found if words in each.text] == [
         (status, advice)
     ]
+
+
+@pytest.mark.parametrize(("warning", "count"), [("\n", 0), ("A patch does not fit.\n", 1)])
+def test_the_warning_of_the_build_is_repeated(warning, count, tmp_path):
+    (tmp_path / "run/dbus").mkdir(parents=True)
+    (tmp_path / "run/dbus/image-warning").write_text(warning)
+    found = checks.findings(Facts(node="desk", files=read_files(Config(node="desk"), tmp_path)))
+    texts = [finding.text for finding in found if "--rebuild" in finding.command]
+    assert texts == ["A patch does not fit. To try again, update the clone, and run:"] * count
 
 
 def test_a_pod_without_the_network_of_its_node_finds_no_radio(tmp_path: Path) -> None:

@@ -6,6 +6,7 @@ It also checks that no second bluetoothd runs on the node.
 from __future__ import annotations
 
 from collections.abc import Iterator
+from datetime import date
 
 from ..world import World
 from .facts import Facts
@@ -94,15 +95,18 @@ def image(facts: Facts) -> Iterator[Finding]:
     """
     package = facts.files.bluez_package
     day = facts.files.packages_date
+    bluez = f"The image has BlueZ {package}."
+    if source_day := facts.files.bluez_date:
+        bluez += f" Its source is of {_with_age(source_day, facts.today)}."
     if not package:
         yield not_visible("The BlueZ in the image of bluetoothd, and its age.")
     elif day is None:
-        yield ok(f"The image has BlueZ {package}. The age of its packages is not known.")
+        yield ok(f"{bluez} The age of its packages is not known.")
     else:
-        age = max(0, (facts.today - day).days)
-        days = "1 day" if age == 1 else f"{age} days"
-        text = f"The image has BlueZ {package}, from Debian's packages of {day}: {days} old."
-        if age < OLD_IMAGE:
+        text = (
+            f"{bluez} The image was built from Debian's packages of {_with_age(day, facts.today)}."
+        )
+        if (facts.today - day).days < OLD_IMAGE:
             yield ok(text)
         else:  # not a problem, because the exit status must not change with the date alone
             advice = (
@@ -110,6 +114,19 @@ def image(facts: Facts) -> Iterator[Finding]:
                 " Helm:"
             )
             yield Finding("ok", f"{text} {advice}", REBUILD)
+
+
+def _with_age(day: date, today: date) -> str:
+    age = max(0, (today - day).days)
+    days = "1 day" if age == 1 else f"{age} days"
+    return f"{day}: {days} old"
+
+
+def build_warning(facts: Facts) -> Iterator[Finding]:
+    """Repeat what the build of bluetoothd's image has warned about, such as a missing patch."""
+    if warning := facts.files.build_warning:
+        # This is not a problem, because a change in Debian must not change the exit status.
+        yield Finding("ok", f"{warning} To try again, update the clone, and run:", REBUILD)
 
 
 def untested_bluez(facts: Facts) -> Iterator[Finding]:

@@ -16,6 +16,7 @@ from collections.abc import Iterator
 
 from .bluetoothd_checks import (
     bluetoothd,
+    build_warning,
     host_bus,
     image,
     other_daemons,
@@ -199,6 +200,7 @@ CHECKS = (
         host_bus,
         settings,
         image,
+        build_warning,
         untested_bluez,
         switch_controllers,
         other_daemons,

@@ -66,6 +66,10 @@ class NodeFiles:
     bluez_package: str = ""
     # The day on which the packages in that image were current.
     packages_date: date | None = None
+    # The day on which Debian last changed the source of that BlueZ.
+    bluez_date: date | None = None
+    # What the build of that image has warned about, such as a missing patch.
+    build_warning: str = ""
     # The upstream versions of BlueZ with which the release of that image was tested.
     tested_bluez: tuple[str, ...] = ()
     # Whether the relay's udev rule exists.
@@ -217,7 +221,8 @@ def read_files(config: Config, root: Path) -> NodeFiles:
     cdi, containerd = read_cdi(lambda path: _text(root / path))
     image = _text(_below(root, config.refused).with_name("image")) or ""
     built, _, tested = image.partition("\n")
-    package, day = _image(built)
+    package, day, source_day = _image(built)
+    warning = _text(_below(root, config.refused).with_name("image-warning")) or ""
     return NodeFiles(
         on_node=on_node,
         machine=_machine(root),
@@ -232,6 +237,8 @@ def read_files(config: Config, root: Path) -> NodeFiles:
         containerd=containerd,
         bluez_package=package,
         packages_date=day,
+        bluez_date=source_day,
+        build_warning=warning,
         tested_bluez=tuple(tested.split()),
         udev_rule=(root / UDEV_RULE).exists() if has_udev else None,
         refusal=_text(_below(root, config.refused)) or "",
@@ -321,16 +328,21 @@ def _denials(path: Path) -> tuple[str, ...] | None:
     )
 
 
-def _image(text: str) -> tuple[str, date | None]:
-    """Parse the version of the BlueZ package and the date of the packages in bluetoothd's image.
+def _image(text: str) -> tuple[str, date | None, date | None]:
+    """Parse the version of BlueZ, the date of the image's packages, and the date of BlueZ's source.
 
     `text` is the first line that deploy/images/bluetooth-bluetoothd/bluez/build writes.
     """
-    version, _, day = text.partition(" ")
+    version, _, days = text.partition(" ")
+    packages_day, _, source_day = days.partition(" ")
+    return version, _date(packages_day), _date(source_day)
+
+
+def _date(text: str) -> date | None:
     try:
-        return version, date.fromisoformat(day)
+        return date.fromisoformat(text)
     except ValueError:
-        return version, None
+        return None
 
 
 def _settings(storage: Path) -> tuple[str, ...] | None:

@@ -480,6 +480,8 @@ class Modelled(Controller):
     - `short_name`: a shortened name that an LE device advertises in place of its name.
     - `appearance`, `descriptor`: replace the appearance and the report descriptor (in hex) of an LE
       device.
+    - `directed`: an LE device advertises only to its host when it wakes, and only for 1.28 seconds.
+    - `asks`: a model with `pairs_without_question` asks for the comparison of a number after all.
     - `stream_seconds`: the time between the reports of a gamepad that repeats its state.
     """
 
@@ -515,6 +517,10 @@ class Modelled(Controller):
     async def wake_and_send(self, reports: Iterable[bytes]) -> None:
         """Reconnect over LE, and send these reports as soon as the link is encrypted."""
         await self._call("wake_and_send", reports=[report.hex() for report in reports])
+
+    async def wait_silent(self) -> None:
+        """Wait until a connection or the timeout has ended the advertising of a `directed` wake."""
+        await self._call("wait_silent")
 
     async def forget_host(self) -> None:
         """Delete the keys, as the pairing button does. The controller has to be asleep."""

@@ -37,7 +37,7 @@ class ClassicModelPeer(ClassicHidPeer):
         self.state = model.reports[0].at_rest()
         self.is_deaf = False
         device = super().make(source, sink)
-        if model.pairs_without_question:
+        if model.pairs_without_question and not self.settings.get("asks"):
             device.pairing_config_factory = lambda _link: PairingConfig(mitm=False)
         self.hid.on("interrupt_data", self._output)
         device.host.remove_all_listeners("pin_code_request")

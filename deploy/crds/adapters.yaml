@@ -93,8 +93,8 @@ spec:
                   description: >-
                     The name that the radio shows to other devices. It can be at most 248 bytes of
                     UTF-8. If the alias is not set or is empty, the radio uses bluetoothd's default
-                    name, such as "BlueZ 5.87". Controllers of the Nintendo Switch need a name that
-                    starts with "Nintendo".
+                    name, such as "BlueZ 5.87", or "Nintendo" while a Switch Pro Controller or a
+                    Joy-Con is approved or paired. These need a name that starts with "Nintendo".
                   x-kubernetes-validations:
                     - rule: size(bytes(self)) <= 248
                       message: alias must have at most 248 bytes of UTF-8

@@ -260,8 +260,8 @@ spec:
                   type: string
                   maxLength: 1024
                   description: >-
-                    The likely reason why the request makes no progress, and what to do about it.
-                    The same text is at the end of status.message.
+                    The likely reason why the request makes no progress, or why its device will not
+                    work, and what to do about it. The same text is at the end of status.message.
                 conditions:
                   type: array
                   description: >-

@@ -26,7 +26,6 @@ from harness.bluetooth.controllers import Modelled, Remote, Sensor
 from harness.bluetooth.dongle import without_firmware
 from harness.bluetooth.radio import Trace
 from harness.scenario.installation import OPERATOR, install, uninstall, wait_until_rolled_out
-from harness.scenario.plugin import expect
 from harness.scenario.scenario import ControllerModel, condition
 from harness.scenario.steps import start_reader
 from harness.scenario.system import DEPLOY, NAMESPACE
@@ -298,22 +297,37 @@ async def test_an_unused_radio_serves_its_pad_but_is_not_probed_and_may_be_block
     await pad.press("pad")
 
 
-async def test_pair_renames_the_radio_for_a_switch_controller(pad, remote, stage, plugin):
-    async def agree(terminal, _):
-        await expect(terminal, 'Rename the radio to "Nintendo"')
-        terminal.press("y")
-        await expect(terminal, 'The radio is now named "Nintendo"')
+async def radio_name():
+    """Return the name that a program on the node's bus sees."""
+    async with Bluetoothctl() as program:
+        get = "org.freedesktop.DBus.Properties.Get"
+        (alias,) = await program.call(program.adapter, get, "ss", RADIO, "Alias")
+    return alias.value
+
+
+async def test_the_radio_is_named_for_a_switch_controller(pad, remote, stage, product):
+    async def has_its_earlier_name():
+        return await radio_name() == earlier
 
     for device in (pad, remote):
         await device.sleep()
+    earlier = await radio_name()
     model = ControllerModel("Nintendo Switch Pro", "BTN_SOUTH", "joystick", 2)
     async with Modelled(stage.logs, "switch-pro") as controller:
         switch = stage.scenario(controller, model)
-        await plugin.pair(switch, agree)
+        with Trace(product.logs, "radio-name") as trace:
+            # An approval before the discovery leaves the operator the least time.
+            await switch.request_pairing("switch")
+            await switch.approve("switch")
+            await switch.enter_pairing_mode("switch")
+            await switch.wait_until_paired("switch")
+            await waiting.until(
+                lambda: "Pair Device" in trace.daemon.output(), "the traced pairing"
+            )
+        assert "Name: Nintendo" in trace.daemon.output().partition("Pair Device")[0]
         await switch.wait_until_stored()
-        async with Bluetoothctl() as program:
-            get = "org.freedesktop.DBus.Properties.Get"
-            (alias,) = await program.call(program.adapter, get, "ss", RADIO, "Alias")
+        assert await radio_name() == "Nintendo"
+        adapter = await pad.api.get(ADAPTERS, pad.adapter)
+        assert "alias" not in adapter.get("spec", {})
         await switch.unpair()
-    await pad.api.patch(ADAPTERS, pad.adapter, {"spec": {"alias": None}})
-    assert alias.value == "Nintendo"
+    await waiting.until(has_its_earlier_name, "the earlier name of the radio", interval=0.5)

@@ -87,9 +87,9 @@ spec:
               alias:
                 description: The name that the radio shows to other devices. It can
                   be at most 248 bytes of UTF-8. If the alias is not set or is empty,
-                  the radio uses bluetoothd's default name, such as "BlueZ 5.87".
-                  Controllers of the Nintendo Switch need a name that starts with
-                  "Nintendo".
+                  the radio uses bluetoothd's default name, such as "BlueZ 5.87",
+                  or "Nintendo" while a Switch Pro Controller or a Joy-Con is approved
+                  or paired. These need a name that starts with "Nintendo".
                 maxLength: 248
                 type: string
                 x-kubernetes-validations:
@@ -470,7 +470,8 @@ spec:
                 type: string
               likelyCause:
                 description: The likely reason why the request makes no progress,
-                  and what to do about it. The same text is at the end of status.message.
+                  or why its device will not work, and what to do about it. The same
+                  text is at the end of status.message.
                 maxLength: 1024
                 type: string
               message:

@@ -80,10 +80,7 @@ class Model:
 
 
 _XBOX_PAIRING = "Switch it on, and hold the button beside the USB port until the logo flashes fast."
-_SWITCH = (
-    "It needs a radio whose name starts with `Nintendo`, and `pair` offers to set that name."
-    " The node needs Linux 5.16 or newer."
-)
+_SWITCH = "The node needs Linux 5.16 or newer."
 
 MODELS = {
     "dualsense": Model(

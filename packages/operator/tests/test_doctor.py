@@ -228,7 +228,9 @@ def test_a_switch_controller_needs_a_radio_named_nintendo(build, product, name, 
     pad, radio = build.pad(modalias=f"usb:{product}d0001"), build.radio(alias=name)
     facts = Facts(node="desk", bluez=build.world(device=pad, adapter=radio).bluez)
     commands = [finding.command for finding in switch_controllers(facts)]
-    patch = """kubectl patch adapter 04-4a-69-66-92-27 --type=merge --patch='{"spec":{"alias":"Nintendo"}}'"""
+    patch = (
+        """kubectl patch adapter 04-4a-69-66-92-27 --type=merge --patch='{"spec":{"alias":null}}'"""
+    )
     assert commands == [patch] * problems
 
 

@@ -860,17 +860,20 @@ def test_an_unchanged_status_is_not_written_again(build: Any) -> None:
 @pytest.mark.parametrize(
     ("name", "alias", "approved", "closes", "has_hint"),
     [
-        ("Pro Controller", "BlueZ", "", LATER, True),
-        ("Joy-Con (L)", "BlueZ", PAD.colons, EARLIER, True),
-        ("Joy-Con (L)", "BlueZ", PAD.colons, LATER, False),
-        ("Joy-Con (L)", "BlueZ", OTHER, EARLIER, False),
-        ("Pro Controller", "Nintendo Den", "", LATER, False),
-        ("DualSense", "BlueZ", "", LATER, False),
+        ("Pro Controller", "Den", "", LATER, False),
+        ("Joy-Con (L)", "Den", PAD.colons, EARLIER, True),
+        ("Joy-Con (L)", "Den", PAD.colons, LATER, False),
+        ("Joy-Con (L)", "Den", OTHER, EARLIER, False),
+        ("Pro Controller", "Nintendo Den", PAD.colons, EARLIER, False),
+        ("Pro Controller", "", PAD.colons, EARLIER, False),
+        ("DualSense", "Den", PAD.colons, EARLIER, False),
     ],
 )
 def test_a_switch_controller_gets_a_hint_about_the_name(
     build, name, alias, approved, closes, has_hint
 ):
     request = open_request(build, approved, closes, seen=[{"address": PAD.colons, "name": name}])
-    status = status_of(world_with(build, request, adapter=build.radio(alias=alias)))
+    adapter = build.adapter_object() | {"spec": {"alias": alias}}
+    status = status_of(build.world(cluster=build.cluster(requests=[request], adapters=[adapter])))
     assert ("spec.alias" in status.message) is has_hint
+    assert ("spec.alias" in status.likely_cause) is has_hint

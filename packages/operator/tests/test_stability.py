@@ -54,6 +54,14 @@ def test_a_pad_that_keeps_disconnecting_gets_the_cure_for_its_model_and_no_taint
     assert devices(world)[0].taints == ()
 
 
+@pytest.mark.parametrize("alias", ["", "Den"])
+def test_the_name_of_the_radio_is_blamed_only_if_the_administrator_has_set_it(build, alias):
+    world = world_of(build, CLONE, on_for=2, flapping=True)
+    named = build.cluster(adapters=[build.adapter_object() | {"spec": {"alias": alias}}])
+    world = replace(world, cluster=replace(world.cluster, adapters=named.adapters))
+    assert ("Nintendo" in fault_in(status_of(world)).message) is bool(alias)
+
+
 @pytest.mark.parametrize(("device", "advice"), [(CLONE, "Switch mode"), ({}, "dmesg")])
 def test_a_failed_driver_is_still_named_after_the_connection_has_ended(build, device, advice):
     failed = status_of(with_failed_driver(build, device))

@@ -87,6 +87,19 @@ async def test_the_approved_device_is_paired_and_no_other(
     assert bonded == [PAD.path_segment]
 
 
+@pytest.mark.parametrize("has_chosen_name", [False, True])
+async def test_a_switch_controller_is_paired_only_after_the_radio_is_named(
+    client, windows, fake_bluez, has_chosen_name
+):
+    fake_bluez.peers.append(Peer(PAD, "Pro Controller"))
+    windows.set_desired([replace(OPEN, device=PAD, has_chosen_name=has_chosen_name)])
+    await asyncio.sleep(20)
+    assert calls(fake_bluez, "Pair") == has_chosen_name
+    await client.set_adapter_alias(RADIO, "Nintendo")
+    await asyncio.sleep(20)
+    assert windows.states()["uid-1"].paired == PAD
+
+
 async def test_a_private_address_is_reported_by_its_identity(
     windows: PairingWindows, fake_bluez: FakeBluez
 ) -> None:

@@ -221,15 +221,13 @@ def test_a_user_who_may_is_asked_for_a_name(start: Start) -> None:
     assert "apiVersion" not in session.plain
 
 
-def test_one_key_renames_the_radio_for_a_switch_controller(start: Start) -> None:
-    metadata = {"name": "04-4a-69-66-92-27", "resourceVersion": "7"}
-    radio = {"metadata": metadata, "spec": {"alias": "[b]"}, "status": {"alias": "Nintendo [b]"}}
+def test_the_hint_of_a_successful_pairing_is_shown_once(start: Start) -> None:
+    hinted = PAIRED | {"status": PAIRED["status"] | {"likelyCause": "Remove spec.alias."}}
     seen = heard({"address": PAD, "name": "Pro Controller", "kind": "gamepad"})
-    scenario = [after("create", seen), after(PAD, PAIRED), ["adapters", radio, []], *END]
-    session = start(scenario, "pair", f"--adapter={metadata['name']}")
+    session = start(
+        [after("create", seen), after(PAD, hinted), *END], "pair", "--adapter=04-4a-69-66-92-27"
+    )
     session.expect("Press its key.")
     session.press("1")
-    session.expect("Press y or n.")
-    session.press("y")
-    session.expect(r'now named "Nintendo \[b\]"')
     assert session.finish() == problem.OK
+    assert session.plain.count("Remove spec.alias.") == 1

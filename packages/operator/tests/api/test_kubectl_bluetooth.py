@@ -8,14 +8,11 @@ import os
 import subprocess
 import sys
 from pathlib import Path
-from unittest.mock import Mock
 
 import pytest
 from bluetooth_operator.config import Config
 from bluetooth_operator.doctor import facts
 from bluetooth_operator.kinds.resources import PERIPHERALS
-from kubectl_bluetooth.cluster.kubectl import Kubectl as PluginKubectl
-from kubectl_bluetooth.commands.pair import radio_name
 
 from harness.cluster.kubectl import Kubectl
 
@@ -115,15 +112,3 @@ async def test_pair_and_both_doctors_know_an_unused_radio(system, api, kubectl, 
     await plugin("pair", f"--adapter={RADIO}", f"--namespace={system.namespace}", status=3)
     assert "is marked as unused" in await plugin("doctor", status=3)
     assert (await facts._cluster(Config(node=NODE, kubeconfig=api))).unused == {RADIO}
-
-
-async def test_the_operator_confirms_the_name_for_a_switch_controller(
-    system, api, kubectl, monkeypatch
-):
-    monkeypatch.setenv("PATH", str(INSTALLED), prepend=os.pathsep)
-    system.start()
-    await wait_for_radio(kubectl, "Powered")
-    terminal = Mock(read=lambda: "y")
-    client = PluginKubectl(f"--kubeconfig={api}")
-    await asyncio.to_thread(radio_name.offer, client, terminal, RADIO.dashes, "Pro Controller")
-    terminal.say.assert_called_with('The radio is now named "Nintendo".')

@@ -12,7 +12,6 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 
 from draplugin.kube import Object
-from kubectl_bluetooth.model import nintendo
 from kubectl_bluetooth.model.battery import ago
 from kubectl_bluetooth.model.objects import Adapter, Peripheral, Request, SeenDevice, name_of
 from kubectl_bluetooth.model.reasons import CONNECTED_BY_CABLE, ON_USB_CABLE
@@ -60,12 +59,6 @@ class Radio:
     # What is wrong with the radio, or empty if it is ready or unused.
     problem: str
     is_unused: bool = False
-    # The name that devices see.
-    alias: str = ""
-
-    def needs_renaming_for(self, device_names: Iterable[str]) -> bool:
-        """Return whether any of these devices drops its connection because of the radio's name."""
-        return any(nintendo.needs_renaming(name, self.alias) for name in device_names)
 
     @classmethod
     def of(cls, item: Object) -> Radio:
@@ -74,9 +67,7 @@ class Radio:
         problem = (
             problem_of_radio(known.ready.reason) if known.advice and not known.is_unused else ""
         )
-        return cls(
-            known.name, known.label, problem, known.is_unused, known.reported_alias or known.alias
-        )
+        return cls(known.name, known.label, problem, known.is_unused)
 
 
 @dataclass(frozen=True)
@@ -202,8 +193,6 @@ class DiscoveredDevice:
     is_controller: bool = False
     # Whether another PairingRequest of the page has chosen the device.
     is_taken: bool = False
-    # The name that the device reports. `label` differs if the household has named the device.
-    own_name: str = ""
 
     @classmethod
     def of(cls, seen: SeenDevice, taken: Collection[str] = (), alias: str = "") -> DiscoveredDevice:
@@ -216,7 +205,7 @@ class DiscoveredDevice:
         kind = seen.kind.replace("-", " ")
         is_controller = picture not in ("other", "speaker") or seen.kind.startswith(_OTHER_INPUT)
         marks = bool(seen.used_on), is_controller, seen.address in taken
-        return cls(seen.address, label, kind, picture, seen.signal, *marks, seen.name)
+        return cls(seen.address, label, kind, picture, seen.signal, *marks)
 
 
 @dataclass(frozen=True)
@@ -240,8 +229,6 @@ class Pairing:
     seconds: int | None
     peripheral: str
     likely_cause: str = ""
-    # The name that the chosen device reports, or before the choice the names of all devices.
-    own_names: tuple[str, ...] = ()
 
     @property
     def has_ended(self) -> bool:
@@ -266,7 +253,6 @@ class Pairing:
             DiscoveredDevice.of(device, taken, (aliases or {}).get(device.address, ""))
             for device in known.seen
         )
-        concerned = [device for device in seen if known.device in ("", device.address)]
         closes = known.closes_at
         seconds = max(0, round(_seconds(closes) - now)) if closes else None
         return cls(
@@ -283,7 +269,6 @@ class Pairing:
             seconds=seconds,
             peripheral=known.peripheral,
             likely_cause=known.likely_cause,
-            own_names=tuple(device.own_name for device in concerned),
         )
 
 

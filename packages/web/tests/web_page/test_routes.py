@@ -148,24 +148,10 @@ async def test_an_unused_radio_is_not_offered_but_its_controllers_are_listed(clo
     assert (await browser.post("/pair", radio=DEN)).status == (404 if unused else 303)
 
 
-@pytest.mark.parametrize("path", ["/pair/own", CONTROLLER])
-@pytest.mark.parametrize(
-    ("device", "reported", "is_told"),
-    [
-        ("Joy-Con (R)", "BlueZ", True),
-        ("Joy-Con (R)", "Nintendo", False),
-        ("Joy-Con (R)", "", False),
-        ("Pad", "BlueZ", False),
-    ],
-)
-async def test_the_page_says_who_can_rename_the_radio(closed, api, path, device, reported, is_told):
-    names = {"spec": {"alias": "Nintendo"}, "status": {"alias": reported}}
-    api.put(ADAPTERS, {"metadata": {"name": DEN}} | names)
-    status = {"adapter": DEN, "deviceName": device}
-    api.put(PERIPHERALS, await api.get(PERIPHERALS, PAD) | {"status": status})
+async def test_the_hint_of_a_successful_pairing_is_shown(closed, api):
     pairing = request("own")
-    pairing["status"]["seen"][0]["name"] = device
+    pairing["status"] |= {"phase": "Paired", "peripheral": PAD, "likelyCause": "Remove spec.alias."}
     api.put(REQUESTS, pairing)
-    answer = await (await closed.open()).call("GET", path)
-    assert (answer.status, api.writes) == (200, [])
-    assert (f"kubectl edit adapter {DEN}" in answer.page) is is_told
+    answer = await (await closed.open()).call("GET", "/pair/own")
+    assert "is paired" in answer.page
+    assert answer.page.count("Remove spec.alias.") == 1

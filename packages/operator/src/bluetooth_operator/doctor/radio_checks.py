@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Iterator
 
@@ -10,6 +9,7 @@ from bluezclient import Address, State
 from bluezclient.kernel import KernelRadio
 
 from ..names import KERNEL_LOG
+from ..plan.controllers.radio_name import NINTENDO, is_switch_controller
 from ..radio_advice import set_up_advice
 from .facts import Facts
 from .finding import (
@@ -25,7 +25,6 @@ from .machine import why_no_radio
 # The default addresses of Broadcom's radios, such as the radio of a Raspberry Pi
 # (drivers/bluetooth/btbcm.c, btbcm_check_bdaddr).
 FACTORY_ADDRESSES = ("AA:AA:AA:AA:AA:AA", "43:43:A0:12:1F:AC", "43:45:C0:00:1F:AC")
-SWITCH_CONTROLLERS = re.compile("v057Ep200[679]")  # drivers/hid/hid-ids.h
 
 
 def modules(facts: Facts) -> Iterator[Finding]:
@@ -213,14 +212,15 @@ def switch_controllers(facts: Facts) -> Iterator[Finding]:
     """
     bluez = facts.bluez or State()
     pads = (device for device in bluez.devices.values() if device.bonded)
-    paths = {pad.adapter for pad in pads if SWITCH_CONTROLLERS.search(pad.modalias or "")}
+    paths = {pad.adapter for pad in pads if is_switch_controller(pad.name, pad.modalias)}
     for radio in (bluez.adapters[path] for path in sorted(paths & bluez.adapters.keys())):
-        if not radio.alias.startswith("Nintendo"):
+        if not radio.alias.startswith(NINTENDO):
             text = (
                 f"Radio {radio.address} has a controller of the Nintendo Switch, which drops its"
-                ' connection unless the name of the radio starts with "Nintendo". Rename the radio:'
+                ' connection unless the name of the radio starts with "Nintendo". Remove its'
+                " alias, so that the operator names it:"
             )
-            patch = """--type=merge --patch='{"spec":{"alias":"Nintendo"}}'"""
+            patch = """--type=merge --patch='{"spec":{"alias":null}}'"""
             yield problem_finding(text, f"kubectl patch adapter {radio.address.dashes} {patch}")
 
 

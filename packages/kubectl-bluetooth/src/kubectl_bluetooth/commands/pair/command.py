@@ -38,7 +38,6 @@ from ...problem import OK, UNFINISHED, Problem
 from ...terminal import Terminal
 from ...terminal.operator_timeout import OperatorTimeout
 from ...terminal.output import write
-from . import radio_name
 from .dialog import Declined, Dialog, in_use, progress_lines
 
 if TYPE_CHECKING:
@@ -309,10 +308,6 @@ class _Pairing:
             raise Problem(message, UNFINISHED) from None
         if answer is None:
             return
-        # With --name, a script may be running on this terminal.
-        if "device" in answer and not self._dialog.pattern:
-            chosen = next(seen for seen in request.seen if seen.address == answer["device"])
-            radio_name.offer(self._kubectl, self._terminal, request.adapter, chosen.name)
         self._kubectl.patch(REQUESTS, self._name, answer)
 
     def _view(self, request: Request) -> PairingView:

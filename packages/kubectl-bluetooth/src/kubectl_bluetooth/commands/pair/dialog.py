@@ -86,7 +86,9 @@ def progress_lines(
     if request.message == known.message or (interactive and asked is not Question.NOTHING):
         return
     if interactive and request.reason in _SUCCESS:
-        return  # the command says so once, after the user has named the device
+        if request.likely_cause:
+            yield request.likely_cause
+        return  # the command reports the success once, after the user has named the device
     if pattern and asked is Question.DEVICE:
         yield f"Looking for a device whose name matches {pattern}."
     else:

@@ -30,6 +30,7 @@ from draplugin.kube import ApiError, Backoff
 
 from ...claims.input_kind import ANNOUNCED_GAMEPADS
 from ...kinds.reasons import Reason
+from ...plan.controllers.radio_name import NINTENDO, may_be_switch_controller
 from ...plan.pairing.window import DesiredWindow
 from ...world import PairingFailure, WindowState
 from .pairing_recorder import PairingRecorder
@@ -207,7 +208,9 @@ class _Window:
             ready = [
                 request
                 for request in self._requests.values()
-                if self._may_pair(request.uid) and self._is_in_pairing_mode(request.device)
+                if self._may_pair(request.uid)
+                and self._is_in_pairing_mode(request.device)
+                and not self._awaits_name(request)
             ]
             if ready:
                 request = min(ready, key=lambda request: self._attempts[request.namespace])
@@ -231,6 +234,20 @@ class _Window:
         # does not list a device that only such a scan has seen.
         listed = self._window.seen if self._window else ()
         return not device.connected and any(seen.address == address for seen in listed)
+
+    def _awaits_name(self, request: DesiredWindow) -> bool:
+        """Return whether the plan still has to name the radio for the approved device.
+
+        If a device is approved before it is seen, this window learns its model before the plan.
+        """
+        if request.has_chosen_name or request.device is None:
+            return False
+        state = self._client.state
+        device = state.device(request.device, self._adapter)
+        radio = state.adapter(self._adapter)
+        if device is None or radio is None:
+            return False
+        return may_be_switch_controller(device) and radio.alias != NINTENDO
 
     async def _pair(self, window: PairingWindow, request: DesiredWindow) -> None:
         device = request.device

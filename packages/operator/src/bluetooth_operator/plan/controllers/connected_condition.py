@@ -99,7 +99,7 @@ def connected_condition(world: World, controller: Controller) -> Condition:
     device = controller.device
     link = world.bluez.links.get((controller.adapter, controller.address))
     is_flapping = link is not None and link.flapping
-    flapping = f"{_FLAPPING} {flapping_advice(controller)}" if is_flapping else ""
+    flapping = f"{_FLAPPING} {flapping_advice(world, controller)}" if is_flapping else ""
     if device is not None and device.connected:
         message = f"{_MESSAGES[Reason.CONNECTED]}{flapping}"
         return condition("Connected", True, Reason.CONNECTED, message)

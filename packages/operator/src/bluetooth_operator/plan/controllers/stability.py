@@ -18,6 +18,7 @@ from ...world import World
 from .controller import Controller
 from .descriptions import description_of, input_kind_of
 from .missing_input_node import lacks_input_node, lacks_service_records
+from .radio_name import name_hint
 
 STABLE = "Stable"
 _PROVEN_AFTER = 60.0  # seconds
@@ -53,18 +54,19 @@ def stability(world: World, controller: Controller) -> Condition | None:
             return known
     link = world.bluez.links.get((controller.adapter, controller.address))
     if link is not None and link.flapping and not is_on_usb:
-        message = f"It connects and disconnects again and again. {flapping_advice(controller)}"
+        advice = flapping_advice(world, controller)
+        message = f"It connects and disconnects again and again. {advice}"
         return condition(STABLE, False, Reason.KEEPS_DISCONNECTING, message)
     return None
 
 
-def flapping_advice(controller: Controller) -> str:
+def flapping_advice(world: World, controller: Controller) -> str:
     """Return the sentences that say what helps a device whose connections end at once."""
     model = _model_of(controller)
     if _XBOX.search(model):
         return _FOR_XBOX
     if _SWITCH.search(model):
-        return f'The name of its radio has to start with "Nintendo". {_FOR_CLONE}'
+        return name_hint(world, controller.adapter).strip() or _FOR_CLONE
     return "Charge the device, or move it closer."
 
 

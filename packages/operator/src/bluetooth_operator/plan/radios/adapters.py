@@ -66,7 +66,7 @@ def adapters(world: World) -> Iterator[Action]:
         if not is_starting(world, address):
             yield from _status(world, adapter, radio)
         if radio is not None:
-            yield from radio_settings(world, adapter, radio)
+            yield from radio_settings(world, radio)
     yield from switch_off_duplicates(world)
 
 

@@ -5,9 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import bluezclient
-from bluezclient import readable
 
-from ...kinds.adapter import Adapter
 from ...world import World
 from ..actions import (
     Action,
@@ -17,10 +15,11 @@ from ..actions import (
     SetPowered,
 )
 from ..controllers.blocking import devices_to_block
+from ..controllers.radio_name import desired_name
 from ..storage.radio_readiness import RadioState, radio_states
 
 
-def radio_settings(world: World, adapter: Adapter, radio: bluezclient.Adapter) -> Iterator[Action]:
+def radio_settings(world: World, radio: bluezclient.Adapter) -> Iterator[Action]:
     """Yield the calls to bluetoothd that bring a radio into its desired state.
 
     They block unwanted devices, switch the radio on, make it not pairable unless a pairing runs,
@@ -40,6 +39,7 @@ def radio_settings(world: World, adapter: Adapter, radio: bluezclient.Adapter) -
         yield SetPairable(radio.address, False)
     # If no alias is set, bluetoothd reports the host's name as the alias. Setting the alias to ""
     # restores that default.
-    alias = readable(adapter.spec.alias) or radio.name
+    name = desired_name(world, radio.address)
+    alias = name or radio.name
     if alias and alias != radio.alias:
-        yield SetAdapterAlias(radio.address, readable(adapter.spec.alias))
+        yield SetAdapterAlias(radio.address, name)

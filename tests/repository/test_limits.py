@@ -93,7 +93,7 @@ def test_lint_names_the_limit_that_a_file_exceeds(words, tmp_path):
 COUNT_STEPS = """
 import sys
 from draplugin._cli import main
-from draplugin.explain import matching
+from draplugin.explain import _matching as matching
 
 meters = []
 

@@ -48,7 +48,7 @@ SETTLE = 5.0  # seconds in which the operator handles what has changed
 # The files of the service account are not at their usual path, which belongs to the host.
 OPERATOR = """
 import pathlib, sys
-from draplugin.kube import serviceaccount
+from draplugin.kube import _serviceaccount as serviceaccount
 serviceaccount.MOUNT = pathlib.Path(sys.argv.pop(1))
 from bluetooth_operator.__main__ import main
 sys.exit(main())

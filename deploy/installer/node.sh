@@ -2,6 +2,7 @@
 # working, and preparing the node.
 
 PREPARE=deploy/components/prepare-node/prepare-node.sh
+RADIO_SECONDS=20
 ANOTHER_KEYBOARD="If you need such a keyboard to use this node, first plug in another keyboard or log in with SSH."
 
 check_node() {
@@ -9,46 +10,19 @@ check_node() {
     # The kernel offers Bluetooth only in its first network namespace, which has this file.
     [ "$(cat /run/systemd/container 2>/dev/null)" != lxc ] || [ -e /proc/net/hci ] ||
         fail "this node is an LXC container, in which Linux offers no Bluetooth. Use a virtual machine instead."
-    ls -d /sys/class/bluetooth/hci* >/dev/null 2>&1 ||
-        fail "this node has no Bluetooth radio in /sys/class/bluetooth. $(why_no_radio)"
-    check_radios
-    modprobe --dry-run -a uhid uinput ||
-        fail "this kernel lacks uhid or uinput. On Ubuntu, install linux-modules-extra-$(uname -r)."
-}
-
-# Prints the cause and its cure. The advice is that of the operator's doctor/machine.py.
-why_no_radio() {
-    release=$(cat /proc/sys/kernel/osrelease)
-    case $release in *[Mm]icrosoft*)
-        echo "It runs under WSL, which does not get the radio of Windows. Install Linux on the computer, or use \
-a virtual machine to which you pass a USB dongle."
-        return
-        ;;
-    esac
-    if ! [ -d /sys/module/bluetooth ] && ! modprobe --dry-run --quiet bluetooth; then
-        why_no_bluetooth "$release"
-        return
+    if has_radio; then
+        check_radios
+    elif preparation_brings_radio; then
+        say "An rfkill switch keeps the radio off. The preparation of this node will unblock it."
+    else
+        fail_without_radio
     fi
-    case $(cat /sys/class/dmi/id/sys_vendor /sys/class/dmi/id/product_name 2>/dev/null) in
-    *QEMU* | *VMware* | *innotek* | *Xen* | *Parallels* | *'Virtual Machine'*)
-        echo "It is a virtual machine, so pass a USB dongle through to it. In Proxmox, choose Hardware, Add, USB Device."
-        ;;
-    *) echo "Plug a dongle in." ;;
-    esac
+    modprobe --dry-run -a uhid uinput ||
+        fail "this kernel lacks uhid or uinput.$(! grep -q Ubuntu /proc/version || echo " $(ubuntu_advice)")"
 }
 
-# Prints the cure for a kernel without Bluetooth, whose release is $1.
-why_no_bluetooth() {
-    case $1 in *-kvm) package=linux-generic ;; *) package=linux-modules-extra-$1 ;; esac
-    case "$1 $(cat /proc/version)" in
-    *-cloud-*)
-        echo "Debian's cloud kernel has neither Bluetooth nor USB. Install the package linux-image-${1##*-}, \
-remove the cloud kernel, and restart the node."
-        ;;
-    *Ubuntu*) echo "Its kernel lacks the Bluetooth modules. Install the package $package, and restart the node." ;;
-    *) echo "Its kernel has no Bluetooth, so a dongle does not help. Install a kernel that has it." ;;
-    esac
-}
+has_radio() { ls -d /sys/class/bluetooth/hci* >/dev/null 2>&1; }
+fail_without_radio() { fail "this node has no Bluetooth radio in /sys/class/bluetooth. $(why_no_radio)"; }
 
 # Reports each radio that the kernel could not set up, and fails if no radio is usable. The kernel
 # adds the file `features` to a radio's folder in debugfs when it has set the radio up
@@ -160,4 +134,18 @@ prepare_node() {
     say "Preparing this node"
     rm -f "$STATE/disabled"
     sh $PREPARE
+    has_radio || wait_for_radio
+}
+
+# Waits for the radio that the preparation has just unblocked. The radio brings an rfkill switch of
+# its own, which a second preparation unblocks.
+wait_for_radio() {
+    for _ in $(seq $RADIO_SECONDS); do
+        sleep 1
+        if has_radio; then
+            sh $PREPARE
+            return
+        fi
+    done
+    fail_without_radio
 }

@@ -32,6 +32,7 @@ from ..settings import files as settings
 from .containerd import CdiOption, read_cdi
 from .machine import Machine
 from .schemas import read_missing_fields
+from .switched_off import switched_off, usb_radios
 
 DEADLINE = 5.0  # seconds, for the relay and for each call to bluetoothd or the API server
 UDEV_RULE = "run/udev/rules.d/72-bluetooth.liken.sh.rules"
@@ -225,7 +226,7 @@ def read_files(config: Config, root: Path) -> NodeFiles:
     warning = _text(_below(root, config.refused).with_name("image-warning")) or ""
     return NodeFiles(
         on_node=on_node,
-        machine=_machine(root),
+        machine=_machine(root, on_node=on_node),
         bluetooth=(root / "sys/module/bluetooth").exists(),
         misc=_names(root / "sys/class/misc"),
         autosuspend=_text(root / "sys/module/btusb/parameters/enable_autosuspend") == "Y",
@@ -249,10 +250,15 @@ def read_files(config: Config, root: Path) -> NodeFiles:
     )
 
 
-def _machine(root: Path) -> Machine:
+def _machine(root: Path, *, on_node: bool) -> Machine:
     names = (_text(root / "sys/class/dmi/id" / name) for name in ("sys_vendor", "product_name"))
-    release = _text(root / "proc/sys/kernel/osrelease") or ""
-    return Machine(release, _text(root / "proc/version") or "", " ".join(filter(None, names)))
+    return Machine(
+        release=_text(root / "proc/sys/kernel/osrelease") or "",
+        version=_text(root / "proc/version") or "",
+        product=" ".join(filter(None, names)),
+        switched_off=tuple(switched_off(root, on_node=on_node)),
+        usb_radios=tuple(device.name for device in usb_radios(root)),
+    )
 
 
 def _confining_profile(label: str) -> str:

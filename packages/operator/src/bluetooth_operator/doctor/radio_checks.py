@@ -21,6 +21,7 @@ from .finding import (
     problem_finding,
 )
 from .machine import why_no_radio
+from .switched_off import SEARCH_FILES
 
 # The default addresses of Broadcom's radios, such as the radio of a Raspberry Pi
 # (drivers/bluetooth/btbcm.c, btbcm_check_bdaddr).
@@ -48,7 +49,6 @@ def radios(facts: Facts) -> Iterator[Finding]:
     """Check that this process can use Bluetooth, and that the node has usable radios."""
     # Opening a Bluetooth socket loads the module, if the kernel has it.
     has_bluetooth = facts.sockets or facts.files.bluetooth
-    cause = why_no_radio(facts.files.machine, has_bluetooth=has_bluetooth)
     if not facts.sockets and facts.files.bluetooth:
         text = (
             "The kernel has Bluetooth, but not for this pod, so the operator finds no radio. The"
@@ -56,19 +56,26 @@ def radios(facts: Facts) -> Iterator[Finding]:
             " container cannot use Bluetooth at all, so use a virtual machine there."
         )
         yield problem_finding(f"{text} {INSTALL_AGAIN}", INSTALL)
-    elif cause and (facts.radios == () or not has_bluetooth):
-        text = f"Node {facts.node} has no Bluetooth radio, so no controller can connect. {cause}"
-        yield problem_finding(text, "uname --kernel-release")
+    elif facts.radios == () or not has_bluetooth:
+        yield _no_radio(facts, has_bluetooth=has_bluetooth)
     elif facts.radios is None:
         yield not_visible("The radios. Run this command as root.")
-    elif not facts.radios:
-        text = (
-            f"Node {facts.node} has no Bluetooth radio, so no controller can connect. Plug one in."
-            " If it has one, the log of the kernel says why it cannot be used:"
-        )
-        yield problem_finding(text, KERNEL_LOG)
     else:
         yield from _addresses(facts)
+
+
+def _no_radio(facts: Facts, *, has_bluetooth: bool) -> Finding:
+    """Return the problem of a node that shows no radio, with its likely cause."""
+    machine = facts.files.machine
+    cause = why_no_radio(machine, has_bluetooth=has_bluetooth)
+    text = f"Node {facts.node} has no Bluetooth radio, so no controller can connect. {cause}"
+    if facts.files.on_node or machine.switched_off or machine.is_wsl:
+        return problem_finding(text, KERNEL_LOG)
+    hint = (
+        "But first check whether a file of the node switches Bluetooth off, as config.txt can on a"
+        " Raspberry Pi. A pod cannot read these files, so run this on the node:"
+    )
+    return problem_finding(f"{text} {hint}", f"{SEARCH_FILES}; {KERNEL_LOG}")
 
 
 def _addresses(facts: Facts) -> Iterator[Finding]:
@@ -228,6 +235,8 @@ def rfkill(facts: Facts) -> Iterator[Finding]:
     """Check that no radio is blocked by an rfkill switch."""
     if facts.files.blocks is None:
         yield not_visible("The switches of rfkill.")
+        return
+    if facts.radios == ():  # the check of the radios has named each blocked switch
         return
     for block in facts.files.blocks:
         text = f"The radio {block.radio} is blocked by rfkill, so no controller can connect."

@@ -29,7 +29,7 @@ def node_problem(world: World) -> tuple[Reason, str] | None:
         return Reason.NO_ADAPTER, (
             f"Node {world.node} has no Bluetooth radio. Plug one in, or run"
             f' "kubectl label node {world.node} bluetooth.liken.sh/radio-". If it has one, run'
-            ' "dmesg | grep -i bluetooth" on the node to see why the kernel cannot use it.'
+            ' "kubectl bluetooth doctor", which looks for a setting that switches it off.'
         )
     used = (address for address in sorted(world.owned_adapters()) if not world.is_unused(address))
     problems = (radio_problem(world, address) for address in used)

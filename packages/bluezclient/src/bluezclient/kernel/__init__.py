@@ -4,6 +4,7 @@ Nothing here needs a Linux capability. In a container it needs the host's networ
 kernel offers Bluetooth sockets only there.
 """
 
+from bluezclient.kernel._announcer import LinkAnnouncer
 from bluezclient.kernel._links import KernelLinks, Links
 from bluezclient.kernel._probe import unresponsive_radios
 from bluezclient.kernel._radios import KernelRadio, kernel_radios
@@ -14,6 +15,7 @@ __all__ = [
     "Block",
     "KernelLinks",
     "KernelRadio",
+    "LinkAnnouncer",
     "Links",
     "RadioFaults",
     "RadioWatch",

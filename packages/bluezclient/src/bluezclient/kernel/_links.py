@@ -11,7 +11,7 @@ import socket
 import struct
 from collections.abc import Callable, Mapping, Set
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from bluezclient._address import Address
 from bluezclient._hci import COMMAND_COMPLETE, COMMAND_STATUS, open_replies
@@ -22,12 +22,21 @@ _MAX_LINKS = 64
 # struct hci_conn_list_req and struct hci_conn_info of include/net/bluetooth/hci_sock.h
 _REQUEST = struct.Struct("=HH")
 _LINK = struct.Struct("=2x6sBxHI")
+_ACL_LINK = 0x01
 _LE_LINK = 0x80
+_BT_CONNECTED = 1
 _BT_CONNECT = 5
+_BT_CONFIG = 7
 _HCI_LM_ENCRYPT = 0x04
 # LE Create Connection, its extended form, and LE Create Connection Cancel (Core, Vol 4 Part E 7.8).
 _ATTEMPTS = (b"\x0d\x20", b"\x43\x20")
 _CANCEL = b"\x0e\x20"
+# The kernel sends Read Remote Supported Features as soon as a classic link is up (7.1.21).
+_READ_FEATURES = b"\x1b\x04"
+# Remote Name Request (7.1.19): its header, and after the address the page scan mode R2, a reserved
+# byte and no clock offset.
+_NAME_REQUEST = b"\x01\x19\x04\x0a"
+_PAGE_SCAN = b"\x02\x00\x00\x00"
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,12 +47,14 @@ class Links:
     * `connecting`: the LE devices that the kernel is still trying to connect.
     * `cancelled`: how many attempts to connect an LE device the kernel was seen to give up.
     * `encrypted`: the devices whose link is encrypted.
+    * `classic`: the devices that have a working Bluetooth Classic link.
     """
 
     established: frozenset[Address] = frozenset()
     connecting: frozenset[Address] = frozenset()
     cancelled: int = 0
     encrypted: frozenset[Address] = frozenset()
+    classic: frozenset[Address] = field(default=frozenset(), kw_only=True)
 
 
 class KernelLinks:
@@ -51,6 +62,8 @@ class KernelLinks:
 
     `changed` is called when the kernel begins or gives up an attempt to connect an LE device.
     """
+
+    _reported_commands: tuple[bytes, ...] = _ATTEMPTS
 
     def __init__(self, changed: Callable[[], None]) -> None:
         self._changed = changed
@@ -97,12 +110,24 @@ class KernelLinks:
         if event[1] == COMMAND_COMPLETE and event[4:6] == _CANCEL:
             self._cancelled[radio] = self._cancelled.get(radio, 0) + 1
             self._changed()
-        elif event[1] == COMMAND_STATUS and event[5:7] in _ATTEMPTS:
+        elif event[1] == COMMAND_STATUS and event[5:7] in self._reported_commands:
             self._changed()
 
     def _links(self, radio: Address) -> Links:
         index, hci = self._sockets[radio]
         return replace(_read_links(hci, index), cancelled=self._cancelled.get(radio, 0))
+
+
+class ClassicLinks(KernelLinks):
+    """Reads the connections of radios, and calls `changed` when a classic link has come up."""
+
+    _reported_commands = (_READ_FEATURES,)
+
+    def ask_for_name(self, radio: Address, device: Address) -> None:
+        """Let a radio that `read` has returned ask a device for its name, without waiting."""
+        address = device.value.to_bytes(6, "little")
+        with suppress(OSError):  # the radio was switched off or unplugged just now
+            self._sockets[radio][1].send(_NAME_REQUEST + address + _PAGE_SCAN)
 
 
 def is_connecting(hci: socket.socket, index: int) -> bool:
@@ -120,6 +145,7 @@ def _read_links(hci: socket.socket, index: int) -> Links:
     established = set()
     connecting = set()
     encrypted = set()
+    classic = set()
     for raw, kind, state, mode in list(_LINK.iter_unpack(reply[_REQUEST.size :]))[:count]:
         address = Address.from_little_endian(raw)
         if (kind, state) == (_LE_LINK, _BT_CONNECT):
@@ -128,4 +154,11 @@ def _read_links(hci: socket.socket, index: int) -> Links:
             established.add(address)
         if mode & _HCI_LM_ENCRYPT:
             encrypted.add(address)
-    return Links(frozenset(established), frozenset(connecting), encrypted=frozenset(encrypted))
+        if kind == _ACL_LINK and state in (_BT_CONFIG, _BT_CONNECTED):
+            classic.add(address)
+    return Links(
+        frozenset(established),
+        frozenset(connecting),
+        encrypted=frozenset(encrypted),
+        classic=frozenset(classic),
+    )

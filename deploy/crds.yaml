@@ -849,9 +849,10 @@ spec:
                   and OnUsbCable if they do not. Bonded is True if bluetoothd has
                   loaded the Bluetooth keys of the device. BondStored is True if these
                   keys are saved in a Secret. InputReady is True if the device files
-                  that a pod gets exist. Stable exists only for a gamepad that keeps
-                  disconnecting or whose driver has failed, and is then False until
-                  the gamepad has worked for a minute.
+                  that a pod gets exist. Stable exists only while it is False. That
+                  is the case after a connection that ended without input, and for
+                  a gamepad that keeps disconnecting or whose driver has failed, until
+                  it has worked for a minute.
                 items:
                   description: One aspect of the state of the object.
                   properties:

@@ -33,6 +33,10 @@ _OF_CONTROLLERS = {
         "Its buttons do not work in this mode. If it has another mode, such as X-input or Android,"
         " choose that mode and pair it again."
     ),
+    "DropsWithoutInput": (
+        "It has connected, but the computer has probably refused it. Switch it on again. If this"
+        " happens often, ask the administrator for a newer Linux or another radio."
+    ),
     "KeepsDisconnecting": (
         "It keeps disconnecting. Charge it, or move it closer. An Xbox controller needs a firmware"
         " update from the app Xbox Accessories."

@@ -54,6 +54,7 @@ class Reason(StrEnum):
     NOT_AN_INPUT_DEVICE = "NotAnInputDevice"
     INPUT_NODE_MISSING = "InputNodeMissing"
     DRIVER_FAILED = "DriverFailed"
+    DROPS_WITHOUT_INPUT = "DropsWithoutInput"
     KEEPS_DISCONNECTING = "KeepsDisconnecting"
     ON_USB_CABLE = "OnUsbCable"
     CONNECTED_BY_CABLE = "ConnectedByCable"

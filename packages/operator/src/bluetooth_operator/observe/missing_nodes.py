@@ -42,7 +42,7 @@ class MissingNodes:
             for device in bluez.devices.values()
             if device.connected
             and device.address.colons in self._connections
-            and _needs_input_node(device)
+            and needs_input_node(device)
         }
         return {
             address: MissingInputNode(now - (steady - missing.since), missing.earlier)
@@ -61,7 +61,7 @@ class MissingNodes:
         return MissingInputNode(steady, self._connections[address.colons] - 1)
 
 
-def _needs_input_node(device: Device) -> bool:
+def needs_input_node(device: Device) -> bool:
     """Return whether a device is expected to have an input node whenever it is connected.
 
     Audio devices are not. Headphones and phones can offer the input profile for their buttons, and

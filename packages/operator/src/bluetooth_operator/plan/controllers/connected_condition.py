@@ -10,7 +10,7 @@ from ...world import World
 from .battery import last_battery
 from .cable import usb_cable_message
 from .controller import Controller, is_on_cable
-from .stability import flapping_advice
+from .stability import drop_message, flapping_advice, is_flapping
 from .switching_off import is_paused, last_switch_off
 
 _MESSAGES = {
@@ -97,9 +97,9 @@ def connected_condition(world: World, controller: Controller) -> Condition:
         message = world.bluetoothd_problem
         return condition("Connected", None, reason, message)
     device = controller.device
-    link = world.bluez.links.get((controller.adapter, controller.address))
-    is_flapping = link is not None and link.flapping
-    flapping = f"{_FLAPPING} {flapping_advice(world, controller)}" if is_flapping else ""
+    flapping = ""
+    if is_flapping(world, controller):
+        flapping = f"{_FLAPPING} {flapping_advice(world, controller)}"
     if device is not None and device.connected:
         message = f"{_MESSAGES[Reason.CONNECTED]}{flapping}"
         return condition("Connected", True, Reason.CONNECTED, message)
@@ -112,7 +112,12 @@ def connected_condition(world: World, controller: Controller) -> Condition:
         reason = Reason.UNSPECIFIED  # the radio works again, and the device has not connected since
     if reason not in _MESSAGES or reason is Reason.CONNECTED:
         reason = Reason.UNSPECIFIED
-    cause = _switched_off(world, controller) or _empty_battery_message(world, controller, reason)
+    dropped = "" if reason in _RADIO_PROBLEMS else drop_message(world, controller)
+    cause = (
+        dropped
+        or _switched_off(world, controller)
+        or _empty_battery_message(world, controller, reason)
+    )
     message = cause or _MESSAGES[reason]
     return condition("Connected", False, reason, f"{message}{flapping}")
 

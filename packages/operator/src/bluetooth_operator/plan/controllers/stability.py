@@ -3,6 +3,9 @@
 A gamepad that connects and disconnects in a loop, or whose kernel driver fails, looks like a
 sleeping gamepad most of the time. So the condition stays False until the gamepad has been
 connected, with its input nodes, for a minute. It exists only while it is False, and taints nothing.
+
+Any classic input device also has the condition after a connection that ended without input. That
+fault depends on milliseconds, so it ends as soon as a connection works.
 """
 
 from __future__ import annotations
@@ -22,6 +25,14 @@ from .radio_name import name_hint
 
 STABLE = "Stable"
 _PROVEN_AFTER = 60.0  # seconds
+# The seconds within which `bluezclient.Link.flapping` counts the short connections.
+_FLAPPING_WINDOW = 60.0
+# The kernel's bug 220061, which Linux 6.15 has repaired (commit c82b6357a546).
+_DROPPED = (
+    "The device has connected and disconnected without giving input. Probably Linux has refused it"
+    " because it was faster than the radio. Switch it on again. If this happens often, install"
+    " Linux 6.15 or newer on the node, or use another radio."
+)
 # The vendor IDs in a modalias, and the names. A clone copies both.
 _XBOX = re.compile("v045E|Xbox", re.IGNORECASE)
 _SWITCH = re.compile("v057Ep200[679]|Pro Controller|Joy-Con", re.IGNORECASE)
@@ -38,11 +49,38 @@ _FOR_CLONE = (
 
 
 def stability(world: World, controller: Controller) -> Condition | None:
-    """Return the condition Stable of a gamepad with a fault, or None if it has no fault."""
-    if not _is_gamepad(world, controller) or _has_proven_itself(world, controller):
-        return None
+    """Return the condition Stable of a device with a fault, or None if it has no fault."""
     # After an interrupted pairing, each connection ends at once. The cure is another pairing.
     if not world.mirrors(controller.address) and lacks_service_records(controller):
+        return None
+    fault = _lasting_fault(world, controller)
+    if fault is not None and fault.reason == Reason.DRIVER_FAILED:
+        return fault
+    if message := drop_message(world, controller):
+        return condition(STABLE, False, Reason.DROPS_WITHOUT_INPUT, message)
+    return fault
+
+
+def drop_message(world: World, controller: Controller) -> str:
+    """Return the likely cause and the cures if the last connection gave no input, or else ""."""
+    empty = world.empty_connections.get(controller.address)
+    if empty is None or not empty.is_latest:
+        return ""
+    return f"{_DROPPED} {_advice_for_model(world, controller)}".strip()
+
+
+def is_flapping(world: World, controller: Controller) -> bool:
+    """Return whether a device had three short connections, and none that ended without input."""
+    link = world.bluez.links.get((controller.adapter, controller.address))
+    if link is None or not link.flapping:
+        return False
+    empty = world.empty_connections.get(controller.address)
+    return empty is None or empty.ended + _FLAPPING_WINDOW < (link.ended or world.now)
+
+
+def _lasting_fault(world: World, controller: Controller) -> Condition | None:
+    """Return the fault that stays in a gamepad's status until it has worked for a minute."""
+    if not _is_gamepad(world, controller) or _has_proven_itself(world, controller):
         return None
     is_on_usb = world.relay_state(controller.address).on_usb
     if lacks_input_node(world, controller.address) and not is_on_usb:
@@ -50,10 +88,9 @@ def stability(world: World, controller: Controller) -> Condition | None:
         return condition(STABLE, False, Reason.DRIVER_FAILED, message)
     peripheral = world.objects.peripherals.get(controller.address)
     for known in peripheral.status.conditions if peripheral else ():
-        if known.type == STABLE:
+        if known.type == STABLE and known.reason != Reason.DROPS_WITHOUT_INPUT:
             return known
-    link = world.bluez.links.get((controller.adapter, controller.address))
-    if link is not None and link.flapping and not is_on_usb:
+    if is_flapping(world, controller) and not is_on_usb:
         advice = flapping_advice(world, controller)
         message = f"It connects and disconnects again and again. {advice}"
         return condition(STABLE, False, Reason.KEEPS_DISCONNECTING, message)
@@ -62,12 +99,16 @@ def stability(world: World, controller: Controller) -> Condition | None:
 
 def flapping_advice(world: World, controller: Controller) -> str:
     """Return the sentences that say what helps a device whose connections end at once."""
+    return _advice_for_model(world, controller) or "Charge the device, or move it closer."
+
+
+def _advice_for_model(world: World, controller: Controller) -> str:
     model = _model_of(controller)
     if _XBOX.search(model):
         return _FOR_XBOX
     if _SWITCH.search(model):
         return name_hint(world, controller.adapter).strip() or _FOR_CLONE
-    return "Charge the device, or move it closer."
+    return ""
 
 
 def _driver_advice(world: World, controller: Controller) -> str:

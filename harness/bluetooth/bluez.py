@@ -15,6 +15,7 @@ from harness import waiting
 from harness.bluetooth.virtualnode import WHOLE_GUEST, VirtualNode
 
 _AGENT = "/lab/agent"
+_CLASSIC_HID = "00001124-0000-1000-8000-00805f9b34fb"
 
 
 class BluezError(Exception):
@@ -110,13 +111,19 @@ class Bluetoothctl:
         await self.call(self.adapter, "org.bluez.Adapter1.StopDiscovery")
 
     async def pair(self, address: str) -> dict[str, Any]:
-        """Find, pair and trust a device. Wait for its services and return its properties."""
+        """Find, pair and trust a device. Wait for its services and return its properties.
+
+        A BR/EDR input device is also connected, because most wait for the host to open HID.
+        """
         await self.find(address)
         await self.call(self.path(address), "org.bluez.Device1.Pair")
         await self.set(self.path(address), "org.bluez.Device1", "Trusted", Variant("b", True))
-        return await self.until(
+        properties = await self.until(
             address, lambda device: device["Bonded"] and device["UUIDs"], "bond"
         )
+        if _CLASSIC_HID in properties["UUIDs"]:
+            await self.call(self.path(address), "org.bluez.Device1.Connect")
+        return properties
 
     def _accept(self, message: Message) -> Message | None:
         if message.path != _AGENT or message.message_type != MessageType.METHOD_CALL:

@@ -11,6 +11,7 @@ import yaml
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from draplugin.kube import PODS, SECRETS, Object
 
+from harness.bluetooth.line import ENCRYPTION
 from harness.scenario import installation
 from harness.scenario.installation import OPERATOR, RELAY, Installation
 from harness.scenario.plugin import Plugin
@@ -89,6 +90,17 @@ async def test_a_gamepad_that_sleeps_has_a_taint_and_its_button_is_released(
         device = await player.sleep()
     assert taints(device) == ({(f"{DOMAIN}/disconnected", "NoExecute")} if has_taints else set())
     await player.wake()
+
+
+async def test_a_gamepad_returns_although_the_radio_reports_the_encryption_late(
+    player: Scenario, dongle, monkeypatch
+) -> None:
+    monkeypatch.setattr(dongle.line, "late_event", ENCRYPTION)
+    refusals = player.controller.refusals
+    async with same_descriptors(player):
+        await player.sleep()
+        await player.wake()
+    assert player.controller.refusals == refusals
 
 
 @pytest.mark.long("without-taints")

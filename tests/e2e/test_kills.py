@@ -36,11 +36,11 @@ async def restart(system: SystemUnderTest) -> bool:
     return any(it.bonded and not it.trusted for it in state.devices.values())
 
 
-async def restart_at_a_random_time(system: SystemUnderTest) -> bool:
+async def restart_at_a_random_time(system: SystemUnderTest) -> None:
     seconds = random.uniform(0, SECONDS)
     print(f"killed after {seconds:.2f} s", flush=True)
     await asyncio.sleep(seconds)
-    return await restart(system)
+    await restart(system)
 
 
 async def hold_buttons_until_paired(scenario: Scenario, name: str) -> None:
@@ -123,11 +123,12 @@ async def test_ten_kills_during_pairings_and_unpairings_lose_nothing(
         name = f"pad-{number}"
         await scenario.request_pairing(name, device=scenario.address)
         await dualsense.advertise()
-        was_refused = await restart_at_a_random_time(system)
+        await restart_at_a_random_time(system)
         await hold_buttons_until_paired(scenario, name)
         if asks_to_pair_again(await settled(scenario)):
             await scenario.pair(f"{name}-again")
-        elif was_refused and not dualsense.connected:
+        elif not dualsense.connected:
+            # The killed operator has not opened HID, so the gamepad needs a press of its button.
             await dualsense.wake()
         await scenario.wait_until_stored()
         await dualsense.wait_usable()

@@ -60,9 +60,6 @@ async def test_a_mirror_differs_from_its_input_node_only_as_the_manual_says(
         relay.apply(DesiredState((DesiredPeripheral(controller.address),)))
         await controller.advertise()
         await bluetoothctl.pair(controller.advertised_address)
-        if model.waits:
-            path = bluetoothctl.path(controller.address)
-            await bluetoothctl.call(path, "org.bluez.Device1.Connect")
         await asyncio.to_thread(inputs.wait_for, controller.address, model.input_nodes, 30)
 
         async def read_mirrors():

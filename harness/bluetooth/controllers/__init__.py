@@ -2,7 +2,7 @@
 
     async with DualSense(logs) as pad:
         await pad.advertise()              # enter pairing mode
-        ...                                # the host pairs; then the pad opens HID
+        ...                                # the host pairs, and opens HID
         await pad.wait_usable()
         await pad.press("BTN_SOUTH")
         await pad.sleep()                  # disconnect with the reason "power off"

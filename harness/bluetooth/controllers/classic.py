@@ -1,7 +1,7 @@
 """The base class of the emulated BR/EDR input devices: SDP records, HID channels, reconnections.
 
 The values of the SDP records are from the HID profile 1.1, section 5.3, and the Device ID profile
-1.3.
+1.3. The order of the steps at a wake is from the traces of real gamepads in darthcloud/bt_traces.
 """
 
 from __future__ import annotations
@@ -23,36 +23,53 @@ from bumble.device import Connection, Device, DeviceConfiguration
 from bumble.hci import HCI_PAGE_TIMEOUT_ERROR, Address
 from bumble.hid import HID_CONTROL_PSM, HID_INTERRUPT_PSM
 from bumble.hid import Device as HidDevice
-from bumble.l2cap import L2CAP_SIGNALING_CID, L2CAP_Echo_Request
+from bumble.l2cap import L2capError
 from bumble.sdp import SDP_PUBLIC_BROWSE_ROOT, DataElement, ServiceAttribute
+from bumble.sdp import Client as SdpClient
 
 from harness.bluetooth.controllers.peer import Peer, RefusedError, log
 
 # The MTU of a peer that sends no MTU option (Core 5.4, Vol 3 Part A 5.1).
 DEFAULT_MTU = 672
-# After a pairing, bluetoothd reads the SDP records and drops the connection. The device then
-# reconnects after `_RECONNECT_SECONDS`, at most `_RECONNECTS` times.
+# After a pairing, bluetoothd reads the SDP records and drops the connection. A device that does
+# not wait for the host then reconnects after `_RECONNECT_SECONDS`, at most `_RECONNECTS` times.
 _RECONNECT_SECONDS = 1.0
 _RECONNECTS = 5
 # The host accepts connections again about 25 ms after a disconnection. A real page (a connection
 # attempt) lasts 5.12 s and bridges that gap, but a page in btvirt does not, so the device waits.
 _PAGE_SCAN_SECONDS = 0.3
-# Over a real radio the host has read the remote features long before the authentication. When the
-# device authenticated at once through a `Dongle`, Linux 7.2 sometimes did not report the
-# connection.
+# The default of the setting `features_pause`. A real Xbox One S authenticates at once, but its
+# encryption ends 11 ms after the host has read its features. btvirt often reverses that order, and
+# Linux then does not report the connection (hci_remote_ext_features_evt).
 _FEATURES_SECONDS = 0.5
+# How long a refused device waits for the host to open HID or to end the link.
+_REFUSED_SECONDS = 20.0
+
+
+def is_open(channel: Any) -> bool:
+    """Return whether an L2CAP channel is open. bumble keeps a channel that the host has closed."""
+    return channel is not None and channel.state == channel.State.OPEN
+
+
+# The settings with which a device behaves like Sony's gamepads.
+SONY = {"waits": "once", "asks_for_services": True, "insists": True}
 
 
 class Hid(HidDevice):  # type: ignore[misc]
-    """bumble's HID device, changed to use the default MTU if the host sends no MTU option."""
+    """bumble's HID device, changed to use the default MTU if the host sends no MTU option.
+
+    Like the DualSense of BlueZ issue 1765, it sends nothing on a second pair of channels.
+    """
 
     def __init__(self, device: Any, usable: Callable[[], None]) -> None:
         super().__init__(device)
         self._usable = usable
 
     def on_l2cap_channel_open(self, l2cap_channel: Any) -> None:
-        super().on_l2cap_channel_open(l2cap_channel)
-        self.settle()
+        is_control = l2cap_channel.psm == HID_CONTROL_PSM
+        if not is_open(self.l2cap_ctrl_channel if is_control else self.l2cap_intr_channel):
+            super().on_l2cap_channel_open(l2cap_channel)
+            self.settle()
 
     async def open(self, link: Any) -> None:
         """Open both HID channels to the host."""
@@ -68,12 +85,15 @@ class Hid(HidDevice):  # type: ignore[misc]
         for channel in (self.l2cap_ctrl_channel, self.l2cap_intr_channel):
             if channel:
                 channel.peer_mtu = max(DEFAULT_MTU, channel.peer_mtu)
-        if self.l2cap_ctrl_channel and self.l2cap_intr_channel:
+        if is_open(self.l2cap_ctrl_channel) and is_open(self.l2cap_intr_channel):
             self._usable()
 
 
 class ClassicHidPeer(Peer):
-    """The base class of an emulated BR/EDR input device. Subclasses send the input reports."""
+    """The base class of an emulated BR/EDR input device. Subclasses send the input reports.
+
+    `Controller.configure` describes the settings.
+    """
 
     name: str
     service: str
@@ -97,7 +117,9 @@ class ClassicHidPeer(Peer):
         self.tasks: set[asyncio.Task[None]] = set()
         self.awake = True
         self.reconnects = 0
-        self.authenticated = self.in_use = False
+        self.authenticated = self.in_use = self.was_refused = False
+        # Set when the HID channels have been opened or the link has ended.
+        self.settled = asyncio.Event()
         device.sdp_service_records = self._records()
         self.hid = Hid(device, self._opened)
         # The first byte is the header of HIDP.
@@ -135,6 +157,9 @@ class ClassicHidPeer(Peer):
         await self.device.set_discoverable(False)
         await self.device.set_connectable(False)
 
+    async def forget_host(self) -> None:
+        await self.device.keystore.delete_all()
+
     async def close_hid(self) -> None:
         if self.hid.l2cap_intr_channel is None:
             raise RefusedError("the host has not opened HID")
@@ -152,13 +177,21 @@ class ClassicHidPeer(Peer):
         self.awake = True
         await self.device.set_connectable(True)
         if self.settings.get("waits") != "always":
-            await self._open()
+            # bumble cancels whatever waits on a link that ends. That must not end this process.
+            opening = asyncio.ensure_future(self._open())
+            await asyncio.wait([opening])
+            if opening.cancelled():
+                raise RefusedError("the link has ended before HID was open")
+            opening.result()
+            await self._wait_for_hid()
 
     # -- the connection
 
     def _opened(self) -> None:
         self.reconnects = 0
         self.in_use = True
+        self.was_refused = False
+        self.settled.set()
         self.emit(event="usable", usable=True)
 
     def on_connected(self) -> None:
@@ -166,9 +199,11 @@ class ClassicHidPeer(Peer):
 
     def on_disconnected(self, by_host: bool) -> None:
         # Sony's gamepads switch off when the host disconnects, so the host cannot reconnect them.
-        if by_host and self.in_use and self.settings.get("waits") != "always":
+        gives_up = self.was_refused or (by_host and self.in_use)
+        if gives_up and self.settings.get("waits") != "always":
             self._spawn(self.hide())
-        self.in_use = False
+        self.in_use = self.was_refused = False
+        self.settled.set()
         paired_only = self.hid.l2cap_intr_channel is None
         self.hid.l2cap_intr_channel = self.hid.l2cap_ctrl_channel = None
         if paired_only and self.awake and self.reconnects:
@@ -176,7 +211,10 @@ class ClassicHidPeer(Peer):
             self._spawn(self._reconnect())
 
     async def _reconnect(self) -> None:
-        """Reconnect and open HID after the host has dropped the connection of the pairing."""
+        """Reconnect and open HID after the host has dropped the connection of the pairing.
+
+        No trace shows this. Sony's, Microsoft's and Nintendo's gamepads wait for the host instead.
+        """
         await asyncio.sleep(_RECONNECT_SECONDS)
         if self.link is None and self.awake:
             log("reconnecting after the pairing")
@@ -184,29 +222,48 @@ class ClassicHidPeer(Peer):
                 await self._open()
 
     async def _open(self) -> None:
+        """Connect, and ask for the HID channels once, without waiting for the host's radio."""
         address = Address(str(self.host).split("/")[0], Address.PUBLIC_DEVICE_ADDRESS)
-        link = self.link or await self._page(address)
+        asks_for_services = self.settings.get("asks_for_services")
+        pause = self.settings.get("features_pause", 0 if asks_for_services else _FEATURES_SECONDS)
+        link = self.link or await self._page(address, pause)
+        if asks_for_services:
+            await _ask_for_services(link)
+            if link.is_encrypted and self.settings.get("rejects_early_encryption"):
+                await self.sleep()
+                raise RefusedError("the host has encrypted the link before it answered")
         self.authenticated = True
         await link.authenticate()
-        await self._encrypt(link)
-        await self.hid.open(link)
-        self.report()
+        if not self.settings.get("hasty"):
+            await link.encrypt(True)
+        if "pause" in self.settings:
+            await asyncio.sleep(self.settings["pause"])
+        if self.settings.get("insists") or not is_open(self.hid.l2cap_ctrl_channel):
+            await self._ask_for_hid(link)
 
-    async def _encrypt(self, link: Connection) -> None:
-        """Encrypt the link, and wait until the host has learnt the size of the key.
+    async def _ask_for_hid(self, link: Connection) -> None:
+        """Open the HID channels. No known device asks again after a refusal (xpadneo issue 96)."""
+        try:
+            await self.hid.open(link)
+        except L2capError as error:
+            log(f"the host has refused a channel: {error.error_name}")
+            self.was_refused = self.link is link
+            self.emit(event="refused")
+            if self.settings.get("hangs_up"):
+                await self.sleep()
+            elif self.settings.get("hasty"):
+                await link.encrypt(True)
+        else:
+            self.report()
 
-        Linux 6.12.117 refuses a channel with "security block" if the request arrives before its
-        radio has answered Read Encryption Key Size (l2cap_check_enc_key_size). A real radio answers
-        before a packet crosses the air, but btvirt has no such delay. The host sends that command
-        before it answers an echo request (Core, Vol 3 Part A 4.8), so the echo restores the order.
-        """
-        await link.encrypt(True)
-        channels = self.device.l2cap_channel_manager
-        echo = asyncio.Event()
-        channels.on_l2cap_echo_response = lambda *_: echo.set()
-        request = L2CAP_Echo_Request(identifier=channels.next_identifier(link), data=b"")
-        channels.send_control_frame(link, L2CAP_SIGNALING_CID, request)
-        await link.cancel_on_disconnection(echo.wait())
+    async def _wait_for_hid(self) -> None:
+        """Return when both HID channels are open, whichever side has opened them."""
+        if self.link and not is_open(self.hid.l2cap_intr_channel):
+            self.settled.clear()
+            with contextlib.suppress(TimeoutError):
+                await asyncio.wait_for(self.settled.wait(), _REFUSED_SECONDS)
+        if not is_open(self.hid.l2cap_intr_channel):
+            raise RefusedError("the host has refused HID, and has not opened it")
 
     async def _reset(self) -> None:
         """Reset the device, so that btvirt forgets that it has ever started an authentication.
@@ -222,8 +279,8 @@ class ClassicHidPeer(Peer):
         await self.device.power_on()
         self.authenticated = False
 
-    async def _page(self, host: Address) -> Connection:
-        """Connect to the host, with a second try after a page timeout.
+    async def _page(self, host: Address, pause: float = _FEATURES_SECONDS) -> Connection:
+        """Connect to the host, with a second try after a page timeout, and wait `pause` seconds.
 
         btvirt checks only at the start of a page whether the host accepts connections.
         """
@@ -234,7 +291,7 @@ class ClassicHidPeer(Peer):
             if error.error_code != HCI_PAGE_TIMEOUT_ERROR:
                 raise
             link = await self.device.connect(host, transport=PhysicalTransport.BR_EDR)
-        await asyncio.sleep(_FEATURES_SECONDS)
+        await asyncio.sleep(pause)
         return link
 
     def _spawn(self, work: Any) -> None:
@@ -262,6 +319,13 @@ class ClassicHidPeer(Peer):
             0x10001: _attributes(0x10001, hid),
             0x10002: _attributes(0x10002, _pnp(*self.vendor_product_version)),
         }
+
+
+async def _ask_for_services(link: Connection) -> None:
+    """Read the host's SDP records."""
+    async with SdpClient(link) as client:
+        search = client.search_attributes([BT_L2CAP_PROTOCOL_ID], [(0x0000, 0xFFFF)])
+        await link.cancel_on_disconnection(search)
 
 
 _U8 = DataElement.unsigned_integer_8

@@ -29,6 +29,7 @@ class Controller:
     - `address`: the Bluetooth address in upper case with colons. `start` sets it.
     - `outputs`: the output reports that the host has sent during the current or the last
       connection. Each begins with its report ID.
+    - `refusals`: how often the host has refused a HID channel of a BR/EDR controller.
     """
 
     kind: str
@@ -45,6 +46,7 @@ class Controller:
         self.connected = False
         self.usable = False
         self.stuck = False
+        self.refusals = 0
         self.outputs: list[bytes] = []
 
     async def __aenter__(self) -> Self:
@@ -109,8 +111,29 @@ class Controller:
         await self._call("sleep")
 
     async def wake(self) -> None:
-        """Reconnect to the host that the controller is bonded with."""
+        """Reconnect to the host that the controller is bonded with.
+
+        A BR/EDR controller that calls its host returns only when it is usable, even if the host
+        refuses it at first. It raises ControllerError if the link ends without HID.
+        """
         await self._call("wake")
+
+    async def configure(self, **settings: Any) -> None:
+        """Change how a BR/EDR controller wakes. Its constructor accepts the same settings.
+
+        - `asks_for_services`: it reads the host's SDP records first, as Sony's gamepads do.
+        - `features_pause`: the seconds for which it is silent after the link is up.
+        - `rejects_early_encryption`: it switches off if the link is encrypted before the answer.
+        - `pause`: the seconds for which it waits before it asks for HID.
+        - `hasty`: it asks for HID before it encrypts, as some clones do (BlueZ issue 2380).
+        - `insists`: it opens its own channels even if the host has opened HID, as Sony's do.
+        - `hangs_up`: it switches off when the host refuses a channel, and does not stay connected.
+        """
+        await self._call("configure", settings=settings)
+
+    async def forget_host(self) -> None:
+        """Delete the keys, as the pairing button does. The controller has to be asleep."""
+        await self._call("forget_host")
 
     async def vanish(self) -> None:
         """Disappear without disconnecting: the host's radio reports a link timeout (0x08)."""
@@ -206,6 +229,8 @@ class Controller:
                     self.outputs.append(bytes.fromhex(message["report"]))
                 case "usable":
                     self.usable = message["usable"]
+                case "refused":
+                    self.refusals += 1
                 case "stuck":
                     self.stuck = True
             self._changed.notify_all()
@@ -215,7 +240,8 @@ class DualSense(Controller):
     """An emulated Sony DualSense gamepad, which connects over BR/EDR.
 
     The kernel's driver hid-playstation creates three input nodes for it: gamepad, motion sensors
-    and touchpad. Like the real device, it opens the HID channels itself after pairing.
+    and touchpad. Like the real device, it waits for the host to open the HID channels after the
+    pairing, and opens them itself when it wakes.
 
     Buttons: BTN_SOUTH, BTN_EAST, BTN_NORTH, BTN_WEST, BTN_TL, BTN_TR, BTN_TL2, BTN_TR2, BTN_SELECT,
     BTN_START, BTN_MODE, BTN_THUMBL, BTN_THUMBR.
@@ -223,8 +249,9 @@ class DualSense(Controller):
     Arguments:
     - `keys`: a file for the link keys. A later process with the same file is the same gamepad, for
       example after a reboot of the guest.
-    - `waits`: with "once", the gamepad waits for the host to open the HID channels after the
-      pairing, as a Wii Remote does. With "always", it also waits after each `wake`.
+    - `waits`: with "always", the gamepad also waits for the host after each `wake`. With "", it
+      opens the HID channels itself after the pairing.
+    - the settings of `configure`.
     """
 
     kind = "dualsense"
@@ -521,10 +548,6 @@ class Modelled(Controller):
     async def wait_silent(self) -> None:
         """Wait until a connection or the timeout has ended the advertising of a `directed` wake."""
         await self._call("wait_silent")
-
-    async def forget_host(self) -> None:
-        """Delete the keys, as the pairing button does. The controller has to be asleep."""
-        await self._call("forget_host")
 
     async def ignore_driver(self) -> None:
         """Stop answering output reports until the next disconnection, so that the driver fails.

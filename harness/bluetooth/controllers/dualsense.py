@@ -8,7 +8,8 @@ from typing import Any
 
 from hidtools.device.sony_gamepad import PS5ControllerBluetooth
 
-from harness.bluetooth.controllers.classic import ClassicHidPeer, Hid
+from harness.bluetooth.controllers.classic import SONY, ClassicHidPeer, Hid, is_open
+from harness.bluetooth.controllers.firmware import CALIBRATION, short_dualsense_report
 from harness.bluetooth.controllers.peer import RefusedError, log
 
 # Axis -> offset of its value in input report 0x31. hid-tools does not support the triggers.
@@ -36,6 +37,8 @@ class DualSensePeer(ClassicHidPeer):
     vendor_product_version = (0x054C, 0x0CE6, 0x0100)
 
     def make(self, source: Any, sink: Any) -> Any:
+        self.settings = SONY | self.settings
+        self.sends_full_reports = False
         self.pad = PS5ControllerBluetooth()
         self.pad.buttons = tuple(self.pad.buttons_map)
         self.triggers = dict.fromkeys(_TRIGGERS, 0)
@@ -50,6 +53,10 @@ class DualSensePeer(ClassicHidPeer):
 
     def descriptor(self) -> bytes:
         return bytes(self.pad.report_descriptor)
+
+    def on_connected(self) -> None:
+        super().on_connected()
+        self.sends_full_reports = False
 
     # -- commands
 
@@ -98,9 +105,7 @@ class DualSensePeer(ClassicHidPeer):
         )
         if number is None:
             raise RefusedError(f"no button {name}")
-        channel = self.hid.l2cap_intr_channel
-        # bumble keeps a channel that the host has closed, as it does when bluetoothd is killed.
-        if channel is not None and channel.state == channel.State.OPEN:
+        if is_open(self.hid.l2cap_intr_channel):
             self.report(buttons={number: down})
         elif down:
             raise RefusedError("the host has not opened HID")
@@ -113,10 +118,15 @@ class DualSensePeer(ClassicHidPeer):
         report = self.pad.create_report(**changes)
         for name, offset in _TRIGGERS.items():
             report[offset] = self.triggers[name]
-        self.pad._sign_report(report, _CRC_SEED, _CRC_OFFSET)
-        self.hid.send_data(bytes(report))
+        if self.sends_full_reports:
+            self.pad._sign_report(report, _CRC_SEED, _CRC_OFFSET)
+            self.hid.send_data(bytes(report))
+        else:
+            self.hid.send_data(short_dualsense_report(bytes(report)))
 
     def _get_report(self, number: int, report_type: int, _size: int) -> Any:
+        if number == CALIBRATION:
+            self.sends_full_reports = True
         error, data = self.pad.get_report(None, number, report_type)
         log(f"get report {number:#x}: {'unknown' if error else f'{len(data)} bytes'}")
         known = Hid.GetSetReturn.SUCCESS

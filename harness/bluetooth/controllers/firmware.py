@@ -10,6 +10,14 @@ from harness.bluetooth.controllers import layout
 from harness.bluetooth.controllers.models import Model
 from harness.bluetooth.controllers.reports import SWITCH_CENTRE
 
+# Sony's gamepads send the short input report 0x01 until the host has read this feature report.
+CALIBRATION = 0x05
+
+
+def short_dualsense_report(full: bytes) -> bytes:
+    """Return the sticks, buttons and triggers of a DualSense's report 0x31 as report 0x01."""
+    return b"\x01" + full[2:6] + full[9:12] + full[6:8]
+
 
 class Firmware:
     """The firmware of a generic HID device, whose report descriptor describes it completely.
@@ -31,7 +39,7 @@ class Firmware:
         """Prepare for a new connection. `address` is the device's own Bluetooth address."""
 
     def signed(self, report: bytes) -> bytes:
-        """Return the input report with its checksum appended, if this device uses a checksum."""
+        """Return the input report as the device sends it, for example with a checksum."""
         return report
 
     def feature(self, number: int, report_type: int) -> bytes | None:
@@ -57,19 +65,28 @@ class PlayStation(Firmware):
         from hidtools.device import sony_gamepad as sony
 
         super().__init__(model)
-        is_new = model.ids[1] == self._DUALSENSE
-        self._pad: Any = sony.PS5ControllerBluetooth() if is_new else sony.PS4ControllerBluetooth()
+        self._is_dualsense = model.ids[1] == self._DUALSENSE
+        kind = sony.PS5ControllerBluetooth if self._is_dualsense else sony.PS4ControllerBluetooth
+        self._pad: Any = kind()
+        self._sends_full_reports = False
 
     def descriptor(self) -> bytes:
         return bytes(self._pad.report_descriptor)
 
     def connected(self, address: str) -> None:
         self._pad.uniq = address.lower()
+        self._sends_full_reports = False
 
     def signed(self, report: bytes) -> bytes:
-        return report + struct.pack("<I", zlib.crc32(self._INPUT_HEADER + report))
+        if self._sends_full_reports:
+            return report + struct.pack("<I", zlib.crc32(self._INPUT_HEADER + report))
+        if self._is_dualsense:
+            return short_dualsense_report(report)
+        return b"\x01" + report[3:12]
 
     def feature(self, number: int, report_type: int) -> bytes | None:
+        if number == CALIBRATION:
+            self._sends_full_reports = True
         error, data = self._pad.get_report(None, number, report_type)
         return None if error else bytes(data[1:])
 

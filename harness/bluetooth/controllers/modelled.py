@@ -11,7 +11,7 @@ from bumble.hci import Address, HCI_PIN_Code_Request_Reply_Command, OwnAddressTy
 from bumble.pairing import PairingConfig
 
 from harness.bluetooth.controllers import layout
-from harness.bluetooth.controllers.classic import ClassicHidPeer, Hid
+from harness.bluetooth.controllers.classic import SONY, ClassicHidPeer, Hid
 from harness.bluetooth.controllers.dualsense import STREAM_SECONDS
 from harness.bluetooth.controllers.firmware import firmware_of
 from harness.bluetooth.controllers.le import LeHidPeer
@@ -32,6 +32,8 @@ class ClassicModelPeer(ClassicHidPeer):
         self.class_of_device = model.kind
         self.vendor_product_version = model.ids
         self.simple_pairing = model.driver != "wiimote"
+        if model.driver == "playstation":
+            self.settings = SONY | self.settings
         self.settings.setdefault("waits", "once" if model.waits else "")
         self.firmware = firmware_of(model)
         self.state = model.reports[0].at_rest()
@@ -58,9 +60,6 @@ class ClassicModelPeer(ClassicHidPeer):
 
     async def sleep(self) -> None:
         await self._leave(self.model.sleep)
-
-    async def forget_host(self) -> None:
-        await self.device.keystore.delete_all()
 
     async def ignore_driver(self) -> None:
         self.is_deaf = True

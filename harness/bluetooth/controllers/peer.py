@@ -75,6 +75,10 @@ class Peer:
         """Return the address under which the host sees this controller."""
         raise NotImplementedError
 
+    async def configure(self, settings: dict[str, Any]) -> None:
+        """Change settings."""
+        self.settings |= settings
+
     async def sleep(self) -> None:
         """Disconnect with the reason "power off"."""
         await self._leave(POWER_OFF)

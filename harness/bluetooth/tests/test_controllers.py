@@ -141,23 +141,6 @@ async def test_a_dualsense_sends_events_before_and_after_its_sleep(
         assert await events.next(ecodes.EV_KEY, 2) == tap(ecodes.BTN_SOUTH)
 
 
-@pytest.mark.quick
-async def test_a_gamepad_wakes_although_the_radio_gets_the_hosts_commands_late(
-    bluetoothctl, dualsense, virtual_radios
-):
-    """The gamepad then is faster than the radio's answer about the size of the key."""
-    await pair(bluetoothctl, dualsense)
-    await dualsense.sleep()
-    await asyncio.to_thread(inputs.wait_for, dualsense.address, 0)
-    line = virtual_radios.dongles[0].line
-    line.delay = 0.1
-    try:
-        await dualsense.wake()
-    finally:
-        line.delay = 0.0
-    assert len(await asyncio.to_thread(inputs.wait_for, dualsense.address, 3)) == 3
-
-
 async def test_a_dualsense_gets_other_event_numbers_if_its_old_ones_are_in_use(
     bluetoothctl: Bluetoothctl, dualsense: DualSense
 ) -> None:

@@ -21,9 +21,6 @@ async def test_the_driver_reports_every_button_and_axis(logs, bluetoothctl, name
     async with Modelled(logs, name) as controller:
         await controller.advertise()
         await bluetoothctl.pair(controller.advertised_address)
-        if model.waits:
-            path = bluetoothctl.path(controller.address)
-            await bluetoothctl.call(path, "org.bluez.Device1.Connect")
         await controller.wait_usable(seconds=30)
         nodes = await asyncio.to_thread(inputs.wait_for, controller.address, model.input_nodes, 20)
         driver = Path("/sys/class/input", nodes[0].path.name, "device/device/driver")

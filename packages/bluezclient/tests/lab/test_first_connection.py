@@ -19,7 +19,7 @@ async def test_a_gamepad_that_waits_for_the_host_works_after_its_pairing(
     from harness.bluetooth import inputs
     from harness.bluetooth.controllers import DualSense
 
-    async with DualSense(logs, waits="once") as pad:
+    async with DualSense(logs) as pad:
         await pad.advertise()
         async with client.pairing_window(adapter) as window:
             await window.pair(Address(pad.address), deadline=TIMEOUT)

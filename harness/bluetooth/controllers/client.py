@@ -505,8 +505,8 @@ class Modelled(Controller):
     Settings:
     - `waits="always"`: as for `DualSense`.
     - `short_name`: a shortened name that an LE device advertises in place of its name.
-    - `appearance`, `descriptor`: replace the appearance and the report descriptor (in hex) of an LE
-      device.
+    - `appearance`: replaces the appearance of an LE device.
+    - `descriptor`: replaces the report descriptor, in hex.
     - `directed`: an LE device advertises only to its host when it wakes, and only for 1.28 seconds.
     - `asks`: a model with `pairs_without_question` asks for the comparison of a number after all.
     - `stream_seconds`: the time between the reports of a gamepad that repeats its state.

@@ -49,7 +49,7 @@ class ClassicModelPeer(ClassicHidPeer):
         return device
 
     def descriptor(self) -> bytes:
-        return self.firmware.descriptor()
+        return bytes.fromhex(self.settings.get("descriptor", "")) or self.firmware.descriptor()
 
     async def send(self, reports: list[str]) -> None:
         if self.hid.l2cap_intr_channel is None:

@@ -240,10 +240,7 @@ MODELS = {
         input_class="key",
         input_kind="remote",
         button=("KEY_ENTER", 0, reports.KEY_ENTER),
-        advice=(
-            "If it does not announce itself as a keyboard, [the key that wakes it can be"
-            " lost](keyboards.md#after-a-sleep)."
-        ),
+        advice="See [what the pod receives when it wakes](keyboards.md#remotes-that-sleep).",
     ),
     "scanner": Model(
         title="A barcode scanner",

@@ -109,6 +109,12 @@ class MirroredNode:
         return self.source is not None and self.target.is_read
 
     @property
+    def is_taken(self) -> bool:
+        """Whether there is an input node, and it is grabbed if exclusive access is desired."""
+        is_grabbed = self.source is not None and bool(self.source.is_exclusive)
+        return self.input_node is not None and (is_grabbed or not self.target.exclusive)
+
+    @property
     def is_watched(self) -> bool:
         """Whether the input node is watched for idle detection, which ``was_used`` needs."""
         return self._watch is not None

@@ -10,6 +10,7 @@ from __future__ import annotations
 import errno
 import logging
 import os
+import socket
 import time
 from collections import deque
 from collections.abc import Callable, Container, Iterator
@@ -23,8 +24,10 @@ from .._checks import InvalidValueError
 from .._feedback.leds import Leds, folder_of
 from .._feedback.rumble import IS_INSTALLED
 from .._handover.store import DescriptorStore
+from .._inputs.addresses import HidDevice
 from .._inputs.cable import addresses_on_usb
 from .._inputs.discovery import Discovery, InputNode
+from .._inputs.grabs import Questions, is_ready
 from .._inputs.matching import as_listed_part, nodes_by_id, with_listed_name
 from .._inputs.ownership import Select, select_by_address
 from .._inputs.release import disconnected
@@ -73,6 +76,8 @@ class Engine:
       engine continues.
     * ``udev_rule`` hides devices from the host. The engine updates its exceptions, which are the
       peripherals that are not ``exclusive``.
+    * ``grabs`` is the listening socket on which bluetoothd asks whether it can deliver the first
+      keys of a device (see ``_inputs.grabs``).
     """
 
     def __init__(
@@ -87,6 +92,7 @@ class Engine:
         uinput: str = UINPUT,
         store: DescriptorStore | None = None,
         udev_rule: UdevRule | None = None,
+        grabs: socket.socket | None = None,
     ) -> None:
         require_64_bits()
         self._select = select
@@ -124,6 +130,7 @@ class Engine:
         self._leds = Leds(self._store, self._loop.schedule, clock)
         for fd in self._discovery.fds:
             self._loop.watch(fd, self._handle_udev_events)
+        self._questions = Questions(grabs, self._loop)
         self._cables = Cables(self._nodes, hides=udev_rule is not None)
         # This comes before the mirrors, which would discard these entries of the store.
         self._hidraw = HidrawDevices(
@@ -229,6 +236,7 @@ class Engine:
             node.close()
         self._mirrors.close()
         self._nodes.clear()
+        self._questions.close()
         self._discovery.close()
         self._loop.close()
 
@@ -346,12 +354,31 @@ class Engine:
     def _reconcile(self) -> None:
         """Observe all input nodes and make the mirrors match the desired state, if there is one."""
         self._loop.restart_timer()
+        probing = self._discovery.probing()
         input_nodes = self._discovery.scan()
         self._snapshots.set_existing(input_nodes)
         self._on_usb = addresses_on_usb()
         if self._digest:
             self._update_mirrors(input_nodes)
+        if self._questions.is_asked:
+            self._answer_bluetoothd(probing, input_nodes)
         self._report()
+
+    def _answer_bluetoothd(self, probing: set[HidDevice], input_nodes: list[InputNode]) -> None:
+        """Let bluetoothd deliver the keys of each device whose input nodes are all taken.
+
+        ``probing`` was observed before ``input_nodes``. If it has changed since then, the list may
+        be incomplete. During ``apply``, the forwarding threads do not run yet.
+        """
+        if probing != self._discovery.probing() or not self._may_resume:
+            self._loop.schedule(IMMEDIATELY)
+            return
+        taken = {
+            node.input_node.sysfs_path
+            for node in self._nodes.values()
+            if node.input_node and node.is_taken
+        }
+        self._questions.answer(lambda question: is_ready(question, probing, input_nodes, taken))
 
     def _update_mirrors(self, input_nodes: list[InputNode]) -> None:
         present = {input_node.sysfs_path for input_node in input_nodes}

@@ -82,6 +82,7 @@ class HidDevices:
         self._sysfs = sysfs
         self._record = record
         self._added = _read(record) if record is not None else {}
+        self._probing: set[str] = set()
 
     @property
     def fd(self) -> int:
@@ -116,10 +117,22 @@ class HidDevices:
         if "SYNTH_UUID" in event:
             return
         sysfs_path = f"{self._sysfs}{event['DEVPATH']}"
+        if event["ACTION"] in ("add", "unbind"):
+            self._probing.add(sysfs_path)
+        elif event["ACTION"] in ("bind", "remove"):
+            self._probing.discard(sysfs_path)
         if event["ACTION"] == "add":
             self._add(sysfs_path, _addresses(event))
         elif event["ACTION"] == "remove" and self._added.pop(sysfs_path, None) is not None:
             self._save()
+
+    def probing(self) -> set[HidDevice]:
+        """Return the HID devices that have no driver yet, or whose driver is still in its probe.
+
+        A driver creates the input nodes during its probe, and the kernel drops reports until the
+        probe ends (drivers/hid/hid-core.c, hid_device_probe). The event ``bind`` follows that.
+        """
+        return {HidDevice(path, *self._added[path]) for path in self._probing & self._added.keys()}
 
     def identify(self, sysfs_path: str, properties: Mapping[str, str]) -> HidDevice:
         """Return a HID device with the addresses that were recorded when it was added.

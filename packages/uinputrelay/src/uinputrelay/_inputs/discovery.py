@@ -117,6 +117,11 @@ class Discovery:
         self._announced = set()
         return announced
 
+    def probing(self) -> set[HidDevice]:
+        """Return the HID devices whose drivers may still create input nodes."""
+        self._hid_devices.receive()
+        return self._hid_devices.probing()
+
     def scan(self) -> list[InputNode]:
         """List every evdev node that is not a mirror, in order of registration."""
         names = _event_nodes(self._inputs)

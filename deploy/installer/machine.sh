@@ -100,8 +100,8 @@ module_files() {
         /usr/lib/modprobe.d/*.conf /lib/modprobe.d/*.conf; do
         if [ ! -r "$file" ] || is_in "${file##*/}" "$names"; then continue; fi
         names="$names ${file##*/}"
-        modules=$(awk '$1 == "blacklist" || $1 == "alias" && $3 == "off" ||
-            $1 == "install" && $3 ~ /(^|\/)(true|false)$/ { print $2 }' "$file" | missing_modules)
+        modules=$(tr '\r' '\n' <"$file" | awk '$1 == "blacklist" || $1 == "alias" && $3 == "off" ||
+            $1 == "install" && $3 ~ /(^|\/)(true|false)$/ { print $2 }' | missing_modules)
         [ -z "$modules" ] || echo "The file $file disables $modules. Remove that, and restart the node."
     done
 }

@@ -65,6 +65,7 @@ SETTINGS = {
     "a blacklist that is overridden": ({"usr/lib/modprobe.d/off.conf": "blacklist btusb", MODULES: ""}, NO_CAUSE, True),
     "a blacklist without effect": ({MODULES: "blacklist btusb", "sys/module/btusb/refcnt": "0"}, NO_CAUSE, True),
     "a hardened node": ({MODULES: "install bluetooth /bin/false\ninstall btusb /usr/bin/true"}, "disables bluetooth, btusb.", False),
+    "a file from Windows": ({MODULES: "install btusb /bin/false\r"}, "disables btusb.", False),
     "an alias": ({MODULES: "alias net-pf-31 off"}, "disables net-pf-31.", False),
     "harmless options": ({MODULES: "# blacklist btusb\noptions btusb reset=1\nblacklist bluetooth_6lowpan\ninstall btusb /sbin/modprobe -i btusb"}, NO_CAUSE, True),
     "a blacklist for the kernel": ({"proc/cmdline": "ro module_blacklist=nouveau,btusb quiet"}, "has module_blacklist=nouveau,btusb.", True),

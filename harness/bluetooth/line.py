@@ -15,8 +15,9 @@ _READ_VERSION = bytes.fromhex("010110")
 _GARBAGE = tuple(map(bytes.fromhex, ("04 7f 02 0000", "03 6a5e 02 0000", "02 0820 0200 0000")))
 _EVENT = b"\x04"
 _CONNECTION_COMPLETE = b"\x04\x03"
-# An L2CAP Connection Request for HID's control channel (Core, Vol 3 Part A 4.2).
+# L2CAP Connection Requests for HID's control and interrupt channels (Core, Vol 3 Part A 4.2).
 _HID_REQUEST = re.compile(rb"\x02.{6}\x01\x00\x02.{3}\x11\x00", re.DOTALL)
+_INTERRUPT_REQUEST = re.compile(rb"\x02.{6}\x01\x00\x02.{3}\x13\x00", re.DOTALL)
 
 # The events that a device's request for a channel overtakes on real radios, for `Line.late_event`.
 # The answer to Read Encryption Key Size was 3 ms behind the request in the kernel's bug 220061.
@@ -36,6 +37,7 @@ class Line:
     - `delay`: the seconds for which each packet from the kernel is held back.
     - `late_event`: a pattern such as `KEY_SIZE`. An event that begins with it is held back until a
       request for HID has passed, or for `lateness` seconds. Only data overtakes it.
+    - `interrupt_requests`: how often a device has asked for HID's interrupt channel.
     - `resets`: how often the kernel has sent Reset.
     - `probes`: how often the kernel has sent Read Local Version Information.
     """
@@ -53,6 +55,7 @@ class Line:
         self.late_event: re.Pattern[bytes] | None = None
         self.lateness = 0.5
         self._late: deque[tuple[float, bytes]] = deque()
+        self.interrupt_requests = 0
         self.resets = 0
         self.probes = 0
 
@@ -77,6 +80,8 @@ class Line:
         """Pass a packet from the radio to the kernel, unless the line is hung."""
         if self.is_hung:
             return
+        if _INTERRUPT_REQUEST.match(packet):
+            self.interrupt_requests += 1
         if self.late_event and self.late_event.match(packet):
             self._late.append((time.monotonic() + self.lateness, packet))
         elif self._late and not self._overtakes(packet):

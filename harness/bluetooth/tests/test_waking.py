@@ -12,7 +12,6 @@ import hashlib
 import os
 import signal
 from contextlib import AsyncExitStack
-from pathlib import Path
 
 import pytest
 from dbus_fast import Variant
@@ -184,25 +183,19 @@ async def test_gamepads_that_are_switched_on_together_return(asleep, bluetoothct
 
 
 @pytest.mark.quick
-async def test_bluetoothd_accepts_two_requests_that_it_reads_together(asleep, bluetoothd):
+async def test_bluetoothd_accepts_two_requests_that_it_reads_together(asleep, bluetoothd, radio):
     """Each gamepad asks late enough for the kernel, which queues its two channels."""
     pads = [await asleep("xbox-one-s", pause=1), await asleep("8bitdo", pause=1)]
     os.kill(bluetoothd.daemon.pid, signal.SIGSTOP)
     try:
         waking = asyncio.gather(*(pad.wake() for pad in pads))
-        await waiting.until(queued_channels, "four channels", accept=lambda count: count == 4)
+        await waiting.until(lambda: radio.interrupt_requests == 2, "two requests")
     finally:
         os.kill(bluetoothd.daemon.pid, signal.SIGCONT)
     await waking
     for pad in pads:
         assert pad.refusals == 0
         await assert_that_it_works(pad)
-
-
-def queued_channels():
-    """Count the L2CAP sockets that wait to be accepted. The last column is their parent."""
-    sockets = Path("/proc/net/l2cap").read_text().splitlines()[1:]
-    return sum(socket.split()[-1] != "0" for socket in sockets)
 
 
 async def send_away(bluetoothctl, pad, action):

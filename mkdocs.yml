@@ -69,6 +69,14 @@ nav:
       - Encrypt the Bluetooth keys: docs/how-to/encryption.md
       - Settings of bluetoothd: docs/how-to/settings.md
       - Update or roll back: docs/how-to/upgrading.md
+      - Changes and upgrade steps:
+          - The operator: packages/operator/CHANGELOG.md
+          - The plugin: packages/kubectl-bluetooth/CHANGELOG.md
+          - The web page: packages/web/CHANGELOG.md
+          - inputid: packages/inputid/CHANGELOG.md
+          - bluezclient: packages/bluezclient/CHANGELOG.md
+          - uinputrelay: packages/uinputrelay/CHANGELOG.md
+          - draplugin: packages/draplugin/CHANGELOG.md
       - Uninstall: docs/how-to/uninstall.md
       - Alerts, a dashboard, and a warning of low batteries: docs/how-to/alerts.md
       - Metrics and logs: docs/reference/metrics.md

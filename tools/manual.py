@@ -22,19 +22,13 @@ _LINK = re.compile(r"\]\((?!\w+:)([^)#\s]+)")
 
 
 def pages() -> list[Path]:
-    """Return the pages of the manual, relative to the repository: all except the changelogs."""
+    """Return the pages of the manual, relative to the repository: all except changelog fragments."""
     listed = subprocess.run(
         ["git", "ls-files", "--cached", "--others", "--exclude-standard", "*.md"],
         cwd=ROOT, check=True, capture_output=True, text=True,
     )  # fmt: skip
     names = sorted(set(map(Path, listed.stdout.splitlines())))
-    return [
-        name
-        for name in names
-        if (ROOT / name).exists()
-        and name.name != "CHANGELOG.md"
-        and name.parent.name != "changelog.d"
-    ]
+    return [name for name in names if (ROOT / name).exists() and name.parent.name != "changelog.d"]
 
 
 def indented(text: str) -> str:

@@ -47,6 +47,16 @@ A test pairs each model and gives it to a pod. It checks that every button and a
 events through the pod's device file as through the controller's real device file. Then it lets the
 controller sleep and wake, restarts the operator, pairs the controller again, and unpairs it. The
 tests use Linux 7.2. The keyboard and the Xbox Series X|S are also tested on Linux 5.10.
+
+### What is not tested
+
+The virtual radio cannot do these things:
+
+* Switch roles or enter sniff mode, which saves power. Real Xbox and Switch controllers enter sniff
+  mode just after they connect.
+* Lose packets, or share its time between scans, connections and Wi-Fi.
+* Recognise its own private address. With the Adapter's `spec.privacy`, an LE device that advertises
+  only to its host when it wakes is therefore untested.
 """
 
 

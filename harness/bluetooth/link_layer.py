@@ -36,6 +36,7 @@ _UPDATED = 0x03
 _REQUEST = 0x06
 _CONNECTED = 0x0A
 _ADVERTISEMENT = 0x0D
+_DIRECTED = 0x04  # a bit in the type of an advertising report
 _NOT_ESTABLISHED = 0x3E
 _NO_RESPONSE = 0x22
 _UNKNOWN_CONNECTION = 0x02
@@ -66,6 +67,8 @@ class LinkLayer:
 
     def _reset(self) -> None:
         self.scanning = self._filters = self._resolves = self._connects = False
+        self._drops_duplicates = False
+        self._reported: set[bytes] = set()
         self.keys: dict[bytes, bytes] = {}
         self._accepted: set[bytes] = set()
         self._device_privacy: set[bytes] = set()
@@ -111,7 +114,7 @@ class LinkLayer:
         elif code == _COMMAND_COMPLETE and packet[4:6] == struct.pack("<H", _CANCEL):
             packet = self._cancel(packet)
         elif code == _LE_EVENT and packet[3] == _ADVERTISEMENT:
-            packet = self._advertisement(packet)
+            packet = self._without_duplicate(self._advertisement(packet))
             if packet and self.delays:
                 self.delays = False
                 self.delayed = packet
@@ -146,6 +149,8 @@ class LinkLayer:
                 self._filters = bool(data[1] & 1)
             case 0x2042:
                 self.scanning = bool(data[0])
+                self._drops_duplicates = bool(data[1])
+                self._reported.clear()
             case _:
                 self._change_lists(opcode, data)
 
@@ -189,6 +194,21 @@ class LinkLayer:
             return packet
         self._on_air[identity] = peer
         return packet[:7] + _resolved(identity) + packet[14:]
+
+    def _without_duplicate(self, report: bytes) -> bytes:
+        """Return an advertising report, or b"" if it repeats a directed advertisement of this scan.
+
+        btvirt ignores Filter_Duplicates (Vol 4 Part E 7.8.65), which would give the kernel another
+        chance to connect every 3 ms. Undirected advertisements are not filtered, so they stand for
+        a device whose data changes, or a radio whose memory for duplicates is full.
+        """
+        if not (report and report[5] & _DIRECTED and self._drops_duplicates):
+            return report
+        peer = report[7:14]
+        if peer in self._reported:
+            return b""
+        self._reported.add(peer)
+        return report
 
     def _connection(self, packet: bytes) -> bytes:
         """Return a connection event that names the peer's identity beside its private address.

@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from bumble.core import AdvertisingData
-from bumble.device import Device
+from bumble.device import AdvertisingType, Device
 from bumble.gatt import (
     GATT_BATTERY_LEVEL_CHARACTERISTIC,
     GATT_BATTERY_SERVICE,
@@ -28,6 +28,7 @@ from bumble.gatt import (
 )
 from bumble.hci import (
     HCI_SUCCESS,
+    HCI_UNKNOWN_ADVERTISING_IDENTIFIER_ERROR,
     HCI_UNKNOWN_CONNECTION_IDENTIFIER_ERROR,
     Address,
     HCI_Disconnection_Complete_Event,
@@ -62,6 +63,9 @@ _NOTIFY = Characteristic.Properties.NOTIFY
 _BLIND_WRITE = Characteristic.Properties.WRITE_WITHOUT_RESPONSE
 _READABLE = Characteristic.READABLE
 _WRITABLE = Characteristic.WRITEABLE
+# A Logitech K600 answers an access to its reports or its report map only on an encrypted link.
+_READABLE_ENCRYPTED = _READABLE | Characteristic.READ_REQUIRES_ENCRYPTION
+_WRITABLE_ENCRYPTED = _WRITABLE | Characteristic.WRITE_REQUIRES_ENCRYPTION
 _INPUT_REPORT = 0x01
 _OUTPUT_REPORT = 0x02
 
@@ -69,7 +73,8 @@ _OUTPUT_REPORT = 0x02
 class LeHidPeer(Peer):
     """The base class of an emulated LE input device. Subclasses send the input reports.
 
-    It needs the settings `name`, `address` and `battery`.
+    It needs the settings `name`, `address` and `battery`. With the setting `directed`, it wakes as
+    a Logitech K600, an MX Master 2S and a Steam Controller do; see `wake`.
     """
 
     appearance: int
@@ -83,6 +88,7 @@ class LeHidPeer(Peer):
         )
         self.bonded = False
         self.lost_keys = False
+        self.host: Address | None = None  # the address of the last host that encrypted a link
         self.described_on: Any = None  # the last link on which the report map was read
         self.advertising: asyncio.Task[None] | None = None
         # Set each time the advertising starts.
@@ -117,8 +123,27 @@ class LeHidPeer(Peer):
         if self.lost_keys or not self.link:
             self.advertising = asyncio.create_task(self._advertise())
 
-    # A bonded remote that wakes advertises, and the host connects.
-    wake = advertise
+    async def wake(self) -> None:
+        """Advertise, so that the host connects.
+
+        A bonded device with the setting `directed` advertises only to its host's address, at a high
+        duty cycle. Its radio ends that after 1.28 seconds (Core, Vol 6 Part B 4.4.2.4.3), and the
+        device does not try again until it is woken again.
+        """
+        if not (self.settings.get("directed") and self.bonded):
+            await self.advertise()
+            return
+        await self.hide()
+        if not self.link:
+            await self.device.start_advertising(
+                AdvertisingType.DIRECTED_CONNECTABLE_HIGH_DUTY, self.host, self.address_type
+            )
+
+    async def wait_silent(self) -> None:
+        if self.device.is_advertising and not self.link:
+            ended = asyncio.Event()
+            self.device.legacy_advertising_set.once("termination", lambda _: ended.set())
+            await ended.wait()
 
     async def hide(self) -> None:
         if self.advertising:
@@ -130,7 +155,13 @@ class LeHidPeer(Peer):
     async def _stop_advertising(self) -> None:
         try:
             await self.device.stop_advertising()
-        except HCI_Error:
+        except HCI_Error as error:
+            if error.error_code == HCI_UNKNOWN_ADVERTISING_IDENTIFIER_ERROR:
+                # btvirt deletes an advertising set whose time has run out (bluez, emulator/btdev.c,
+                # ext_adv_timeout).
+                self.device.extended_advertising_sets.clear()
+                self.device.legacy_advertising_set = None
+                return
             # A connection has already stopped the advertising (COMMAND_DISALLOWED). bumble 0.0.236
             # overlooks that if the host connects before AdvertisingSet.start has returned, and then
             # never advertises again.
@@ -255,6 +286,7 @@ class LeHidPeer(Peer):
         self.emit(event="usable", usable=notify)
 
     def _encrypted(self) -> None:
+        self.host = self.link.peer_address
         # The subscriptions of a bonded host persist (Core, Vol 3 Part G 3.3.3.3), so bluetoothd
         # does not write them again.
         if self.bonded:
@@ -267,6 +299,8 @@ class LeHidPeer(Peer):
         """Send an input report to the host. The first byte of `report` is the report ID."""
         if not self.link:
             raise RefusedError("no host is connected")
+        if not self.link.is_encrypted:
+            raise RefusedError("the host has not encrypted the link")
         # force=True, because bumble forgets the subscriptions at a disconnection; see _encrypted.
         characteristic = self.reports[report[0]]
         await self.device.notify_subscriber(self.link, characteristic, report[1:], force=True)
@@ -291,7 +325,7 @@ class LeHidPeer(Peer):
                     Characteristic(
                         GATT_REPORT_MAP_CHARACTERISTIC,
                         _READ,
-                        _READABLE,
+                        _READABLE_ENCRYPTED,
                         CharacteristicValue(read=self._read_report_map),
                     ),
                     Characteristic(
@@ -321,7 +355,7 @@ class LeHidPeer(Peer):
         return Characteristic(
             GATT_REPORT_CHARACTERISTIC,
             _READ | _WRITE | _BLIND_WRITE,
-            _READABLE | _WRITABLE,
+            _READABLE_ENCRYPTED | _WRITABLE_ENCRYPTED,
             CharacteristicValue(read=lambda _link: b"", write=write),
             [_reference(number, _OUTPUT_REPORT)],
         )
@@ -355,7 +389,7 @@ def _report(number: int, value: bytes) -> Characteristic[bytes]:
     return Characteristic(
         GATT_REPORT_CHARACTERISTIC,
         _READ | _WRITE | _NOTIFY,
-        _READABLE | _WRITABLE,
+        _READABLE_ENCRYPTED | _WRITABLE_ENCRYPTED,
         value,
         [_reference(number, _INPUT_REPORT)],
     )

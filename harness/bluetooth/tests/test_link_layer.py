@@ -37,6 +37,18 @@ def test_the_radio_obeys_its_lists(commands, peer, heard):
     assert [event[7:14] for event in events[len(commands) :]] == [heard] * bool(heard)
 
 
+@pytest.mark.parametrize(("drops_duplicates", "reports"), [(1, 1), (0, 3)])
+def test_each_scan_reports_a_directed_advertisement_only_once(drops_duplicates, reports):
+    events = []
+    radio = LinkLayer(lambda c: radio.from_radio(b"\4\x0e\4\1" + c[1:3] + b"\0"), events.append)
+    directed = b"\4\x3e\x1a\x0d\1\x15\0" + IDENTITY + bytes(15)
+    for scans in (1, 2):
+        radio.from_host(bytes.fromhex("01422006 01") + bytes([drops_duplicates]) + bytes(4))
+        for _ in range(3):
+            radio.from_radio(directed)
+        assert events.count(directed) == scans * reports
+
+
 UPDATED = bytes.fromhex("043e0a 03 00 0300 0c00 0000 9001")
 
 

@@ -74,6 +74,13 @@ class AdapterModes:
             await self.discovery.stop()
             return True
 
+    async def set_transport(self, transport: str) -> None:
+        """Let discovery search on this transport, now or when it starts. Errors are ignored."""
+        async with self._lock:
+            if self.discovery is not None:
+                with suppress(BluezError):
+                    await self.discovery.set_transport(transport)
+
     async def restart_silent_discovery(self, is_open: Callable[[], bool]) -> None:
         """Restart discovery whenever it has found nothing for a while, until this is cancelled."""
         while True:

@@ -45,18 +45,26 @@ class Discovery:
         Returns False after InProgress, which bluetoothd also answers if the radio has refused
         (BlueZ `src/adapter.c`, `discovery_complete`).
         """
+        await self.set_transport(self._transport)
+        with suppress(Busy):
+            await self._connection.call(self._path, ADAPTER, "StartDiscovery")
+            return True
+        return False
+
+    async def set_transport(self, transport: str) -> None:
+        """Search on this transport from now on. A running session keeps the devices that it found.
+
+        Raises `AdapterUnpowered`.
+        """
+        self._transport = transport
         discovery_filter = {
-            "Transport": Variant("s", self._transport),
+            "Transport": Variant("s", transport),
             "DuplicateData": Variant("b", False),
             **self._more_filters,
         }
         await self._connection.call(
             self._path, ADAPTER, "SetDiscoveryFilter", "a{sv}", discovery_filter
         )
-        with suppress(Busy):
-            await self._connection.call(self._path, ADAPTER, "StartDiscovery")
-            return True
-        return False
 
     async def stop(self) -> None:
         """Stop the session if it is running."""

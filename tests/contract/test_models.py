@@ -7,6 +7,7 @@ import pytest
 from harness.bluetooth.controllers.models import MODELS
 from harness.scenario.installation import OPERATOR
 from harness.scenario.models import compare_every_control, modelled, on_stage
+from harness.scenario.plugin import expect
 from harness.scenario.steps import attributes, same_descriptors, start_reader
 
 pytestmark = [
@@ -61,3 +62,18 @@ async def test_every_control_reaches_the_pod_from_the_pairing_to_the_unpairing(
 async def test_a_keyboard_and_a_gamepad_also_work_on_the_oldest_kernel(stage, product, name, nodes):
     """It gives the media keys of the keyboard a node of their own."""
     await live(stage, product, name, nodes)
+
+
+@pytest.mark.long("models-2")
+async def test_an_ipega_that_asks_for_a_comparison_is_paired_after_the_user_confirms(stage, plugin):
+    """No trace shows whether the real gamepad asks. It announces a keyboard, and has no display."""
+
+    async def confirm(terminal, _):
+        await expect(terminal, r"or has it no display\? Press y or n")
+        terminal.press("y")
+
+    async with on_stage(stage, "ipega", asks=True) as pad:
+        await pad.wait_for_adapter()
+        await plugin.pair(pad, confirm)
+        await start_reader(pad, pad.claim_manifest())
+        await pad.press()

@@ -8,8 +8,9 @@ from kubectl_bluetooth.commands import switch
 from kubectl_bluetooth.commands.pair import next_step
 from kubectl_bluetooth.commands.unpair import command
 from kubectl_bluetooth.commands.use import node_choice, preflight
+from kubectl_bluetooth.model.diagnosis.waiting import unscheduled
 from kubectl_bluetooth.model.objects import Peripheral
-from kubectl_bluetooth.model.programs import REPLICAS, program_of
+from kubectl_bluetooth.model.programs import REPLICAS, our_claims, programs
 from kubectl_bluetooth.problem import Problem
 
 from .household import GAME, NAMES, App, Home, Person, forecast_of, household, stopped
@@ -19,6 +20,11 @@ HELM = {"annotations": {"meta.helm.sh/release-name": "a"}}
 OWNED = {"ownerReferences": [{"kind": "Game", "name": "a", "controller": True}]}
 ROLLING = {"strategy": {"type": "RollingUpdate"}}
 JOB = App(kind="Job")
+KEEPS, DELETES = (
+    {"kind": "StatefulSet", "spec": {"persistentVolumeClaimRetentionPolicy": {"whenScaled": when}}}
+    for when in ("Retain", "Delete")
+)
+RETAIN = r"""whenScaled: Delete.*    kubectl patch statefulset/\w+ -n games \S*"whenScaled":"Retain"}}}'"""
 
 
 def home(pads, *, forbidden=(), autoscaled=(), revived=(), **apps):
@@ -97,6 +103,11 @@ SWITCHES = {
     "an autoscaler": (home("red blue", **FILM, autoscaled=["kodi"]), None, YES, "", 3, "HorizontalPodAutoscaler auto.*--force"),
     "an owner": (home("red", game=stopped(), kodi=App(has="red", metadata=OWNED)), None, YES, "", 3, "set by the Game a"),
     "an owner with --force": (home("red", game=stopped(), kodi=App(has="red", metadata=OWNED)), None, YES | {"force": True}, "stop kodi, start game 1", 0, ""),
+    "a StatefulSet that keeps its volumes": (home("red", game=stopped(), kodi=App(has="red", **KEEPS)), None, YES, "stop kodi, start game 1", 0, ""),
+    "one that would lose them": (home("red", game=stopped(), kodi=App(has="red", **DELETES)), None, YES | {"force": True}, "", 3, RETAIN),
+    "the same in a dry run": (home("red", game=stopped(), kodi=App(has="red", **DELETES)), None, {"dry_run": True}, "", 3, RETAIN),
+    "the same while it waits": (home("red blue", **FILM, doom=App(**DELETES)), None, YES | {"force": True}, "", 3, RETAIN),
+    "another program can stop instead": (home("red blue", game=stopped(), doom=App(has="red"), kodi=App(has="blue", **DELETES)), None, YES, "stop doom, start game 1", 0, ""),
     "Flux": (home("red", game=stopped(metadata=FLUX), kodi=App(has="red", metadata=FLUX)), None, YES, "stop kodi, start game 1", 0, "Leave replicas out .*kodi and .*game. Otherwise your GitOps tool undoes"),
     "Helm": (home("red", game=stopped(), kodi=App(has="red", metadata=HELM)), None, YES, "stop kodi, start game 1", 0, "Otherwise helm upgrade undoes"),
     "a tool starts Kodi again at once": (home("red blue", **FILM, revived=["kodi"]), None, YES, "stop kodi", 3, "has started deployment games/kodi again"),
@@ -128,6 +139,46 @@ def test_switch_goes_back_if_the_game_does_not_start(run):
     check(result, "stop kodi, start game 1, stop game, start kodi 1", 3, "Go back to .*kodi")
 
 
+def switching_to_statefulset(kubectl, terminal):
+    return switch.switch(kubectl, terminal, switch.Options(["statefulset/doom"], force=True))
+
+
+def test_switch_does_not_stop_a_game_that_would_lose_its_volumes_to_give_it_more_pads(run):
+    make = home("red blue", doom=App("2", "red", **DELETES), kodi=App(has="blue"))
+    check(run(make, "y", switching_to_statefulset), "", 3, RETAIN)
+
+
+def test_the_way_back_deletes_no_volumes(run, monkeypatch):
+    monkeypatch.setattr(switch, "_plays", lambda *_: False)
+    make = home("red", doom=stopped(**DELETES), kodi=App(has="red"))
+    check(run(make, "yy", switching_to_statefulset), "stop kodi, start doom 1", 3, RETAIN)
+
+
+def test_no_caller_can_carry_out_a_step_that_deletes_volumes(run):
+    def stopping(kubectl, terminal):
+        now = kubectl.look()
+        turns.run(kubectl, terminal, now, [turns.Stop(found, 1, "") for found in now.workloads])
+
+    check(run(home("red", game=App(), kodi=App(**DELETES)), None, stopping), "", 3, RETAIN)
+
+
+ADVICE = {
+    "a Job waits for its pad": household("red", kodi=App(has="red", **DELETES), backup=JOB),
+    "it has too many replicas": household("red", kodi=App(has="red", replicas=2, **DELETES)),
+}
+
+
+@pytest.mark.parametrize("cluster", ADVICE.values(), ids=ADVICE)
+def test_no_advice_deletes_volumes(cluster):
+    found = [forecast_of(cluster, "kodi").obstacle]
+    for program in programs(cluster):
+        for pod in program.pods:
+            waits = (claim for claim in our_claims(cluster, pod) if not claim.is_allocated)
+            found += [unscheduled(cluster, program, pod, claim) for claim in waits]
+    (finding,) = filter(None, found)
+    assert re.search(RETAIN, f"{finding.text}    {finding.command}")
+
+
 def test_switch_has_failed_if_the_scheduler_chooses_the_room_whose_pad_is_off(run):
     make = home("red blue:attic:off", game=stopped(), kodi=App(has="red"))
     result = run(make, None, switching(yes=True), gets="blue")
@@ -144,7 +195,7 @@ def test_switch_says_what_it_waits_for_and_gives_up(run, monkeypatch):
 
 def using(kubectl, terminal):
     now = kubectl.look()
-    program = program_of(now, GAME)
+    program = forecast_of(now).program
     found = preflight.forecast_with(now, program, program.templates[0])
     moves = preflight.check(kubectl, terminal, now, found, restarts=True, may_ask=True)
     turns.run(kubectl, terminal, now, moves)
@@ -160,6 +211,10 @@ USES = {
     "the user declines": (home("red", game=App(), kodi=App(has="red")), "n", "", 3, "--force"),
     "a script is told how": (home("red", game=App(), kodi=App(has="red")), None, "", 3, "--replicas=0"),
     "it is stopped already": (home("red", game=stopped(metadata=HELM), kodi=App(has="red")), None, "", 0, "Leave replicas out"),
+    "it would lose its volumes": (home("red", game=App(**DELETES), kodi=App(has="red")), "y", "", 3, RETAIN),
+    "a script is not told to delete them": (home("red", game=App(**DELETES), kodi=App(has="red")), None, "", 3, RETAIN),
+    "it gets the pad in the drawer instead": (home("red blue:off", game=App("2", **DELETES), kodi=App(has="red")), "y", "", 0, RETAIN),
+    "Kodi waits, and would lose its volumes": (home("red", game=App(has="red"), kodi=App(**DELETES)), "y", "", 3, RETAIN),
     "Kodi comes from Flux": (home("red", game=App(), kodi=App(has="red", metadata=FLUX)), "y", "stop game", 0, ""),
     "Kodi has an autoscaler": (home("red", game=App(), kodi=App(has="red"), autoscaled=["kodi"]), "y", "", 3, "HorizontalPodAutoscaler"),
     "only the pad in the drawer is free": (home("red blue:off", game=App("2"), kodi=App(has="red")), "y", "stop game", 0, "only what is off: blue"),
@@ -222,6 +277,8 @@ PAIRINGS = {
     "the game is in another room": (home("red blue:attic", game=App("4", "red")), "y", "", 0, "bluetooth use"),
     "Kodi waits": (home("red blue", game=App("4", "red"), kodi=App("red")), "y", "stop kodi, restart game", 0, "also stops deployment games/kodi"),
     "a script is told to switch": (home("red blue", game=App("4", "red"), kodi=App("red")), None, "", 0, "switch deployment/game"),
+    "Kodi would lose its volumes": (home("red blue", game=App("4", "red"), kodi=App("red", **DELETES)), "y", "", 0, RETAIN),
+    "a restart keeps volumes": (home("red blue", game=App("4", "red", **DELETES)), "y", "restart game", 0, ""),
     "the user may not stop Kodi": (home("red blue", game=App("4", "red"), kodi=App("red"), forbidden=["kodi"]), "y", "", 0, "is not restarted: .*Forbidden"),
     "a Job waits": (home("red blue", game=App("4", "red"), backup=App("red", kind="Job")), "y", "", 0, "is not restarted: job"),
     "a rolling update": (home("red blue", game=App("4", "red", spec=ROLLING)), "y", "stop game, start game 1", 0, ""),
@@ -261,6 +318,7 @@ UNPAIRINGS = {
     "the same with --force": (home("red blue", **PARTY, kodi=App()), None, True, "unpair", 0, "switch deployment/game"),
     "Kodi may not be stopped": (home("red blue", **PARTY, kodi=App(), forbidden=["kodi"]), "y", False, "unpair", 0, r"will not be restarted.*Unpair it\?"),
     "a rolling update": (home("red blue", game=App("4", "red blue", spec=ROLLING)), "y", False, "unpair, stop game, start game 1", 0, ""),
+    "Kodi would lose its volumes": (home("red blue", **PARTY, kodi=App(**DELETES)), "y", False, "unpair", 0, RETAIN),
     "it was the last pad": (home("blue", game=App(has="blue")), "y", False, "unpair, restart game", 0, "waits until a controller"),
     "Kodi has the other pad": (home("red blue", game=App(has="blue"), kodi=App(has="red")), "y", False, "unpair, restart game", 0, "switch deployment/game"),
     "a stopped program names it": (home("red blue", game=stopped("red blue")), None, False, "unpair", 0, "game waits until.*use deployment/game -n games red"),

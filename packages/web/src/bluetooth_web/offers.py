@@ -14,7 +14,8 @@ from kubectl_bluetooth.model.claims.selection import DEVICE_CLASS
 from kubectl_bluetooth.model.cluster import devices_of, options, requests
 from kubectl_bluetooth.model.forecast.forecast import Forecast, forecast
 from kubectl_bluetooth.model.forecast.placement import HOSTNAME
-from kubectl_bluetooth.model.forecast.turn import Restart, Turn, to_play, to_restart
+from kubectl_bluetooth.model.forecast.turn import Restart, Turn, stopped_by, to_play, to_restart
+from kubectl_bluetooth.model.volumes import loses_volumes
 
 from .programs import Program, key_of
 from .views import Controller
@@ -107,6 +108,9 @@ def _is_unsure(program: Program, found: Forecast) -> bool:
 def _refusal(program: Program, turn: Turn) -> str:
     if program.workload in turn.scaled and not program.may_play:
         return "This page is not allowed to restart it."
+    for workload in stopped_by(turn.moves):
+        if loses_volumes(program.objects, workload):
+            return f"Closing {workload.name} would delete its saved data."
     for rival in turn.unstoppable:
         return (
             f"{rival.name} waits for its controllers, and would take them first. This page is not"

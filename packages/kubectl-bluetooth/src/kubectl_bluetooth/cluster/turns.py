@@ -7,10 +7,21 @@ import time
 from collections.abc import Callable, Sequence
 
 from ..model.cluster import Cluster, Workload, annotations_of
-from ..model.forecast.turn import Move, Restart, Start, Stop, Turn, Wait, revived, still_busy
+from ..model.forecast.turn import (
+    Move,
+    Restart,
+    Start,
+    Stop,
+    Turn,
+    Wait,
+    revived,
+    still_busy,
+    stopped_by,
+)
 from ..model.managers import owner_of
 from ..model.programs import REPLICAS
 from ..model.text import readable
+from ..model.volumes import volume_loss
 from ..problem import UNFINISHED, Problem
 from ..terminal import Terminal
 from . import read_cluster, rollout
@@ -18,6 +29,15 @@ from .kubectl import Kubectl, KubectlError, Object
 
 # The shortest time for which a command waits until the pods of the stopped workloads have ended.
 _STOP_TIMEOUT = 120  # seconds
+
+
+def data_loss(now: Cluster, moves: Sequence[Move]) -> str:
+    """Return why the steps would delete volumes, and the remedy; empty if they would not.
+
+    No option and no answer overrides this.
+    """
+    loss = volume_loss(now, stopped_by(moves))
+    return f"{loss.text}\n    {loss.command}" if loss else ""
 
 
 def objection(kubectl: Kubectl, now: Cluster, turn: Turn) -> str:
@@ -53,7 +73,9 @@ def try_rights(kubectl: Kubectl, now: Cluster, turn: Turn) -> None:
 
 
 def why_not(kubectl: Kubectl, now: Cluster, turn: Turn) -> str:
-    """Return the `objection` to some steps, or the right that the user lacks; empty if neither."""
+    """Return the `data_loss`, the `objection` or a right that the user lacks; empty if none."""
+    if loss := data_loss(now, turn.moves):
+        return loss
     try:
         try_rights(kubectl, now, turn)
         return objection(kubectl, now, turn)
@@ -77,8 +99,10 @@ def run(
 ) -> Callable[[Object], bool]:
     """Carry out the steps, and return the function that tells new pods from the replaced pods.
 
-    Raises Problem if a stopped workload does not end, and KubectlError.
+    Raises Problem if a step would delete volumes or a workload does not end, and KubectlError.
     """
+    if loss := data_loss(now, moves):
+        raise Problem(loss, UNFINISHED)
     replaced: set[str] = set()
     for move in moves:
         match move:

@@ -80,6 +80,8 @@ def _plan(
     if found.doubt:
         terminal.say(found.doubt)
     turn = to_play(now, found)
+    if loss := turns.data_loss(now, turn.moves):
+        raise Problem(f"{loss}\n{_UNCHANGED}", UNFINISHED)
     if not force and (objection := turns.objection(kubectl, now, turn)):
         raise Problem(f"{objection} {_UNCHANGED} To switch anyway, add --force.", UNFINISHED)
     turns.try_rights(kubectl, now, turn)
@@ -121,6 +123,10 @@ def _offer_way_back(kubectl: Kubectl, terminal: Terminal, turn: Turn, options: O
         _print_way_back(terminal, turn)
         return
     now = read_cluster.read(kubectl, turn.workload.namespace)
+    if loss := turns.data_loss(now, moves):
+        terminal.say(loss)
+        _print_way_back(terminal, turn)
+        return
     is_new = turns.run(kubectl, terminal, now, moves, options.timeout)
     for workload in earlier:
         if options.timeout:

@@ -92,10 +92,13 @@ class Terminal:
             self.result(f"    {finding.command}")
 
     def _print(self, console: Console, content: RenderableType, style: str) -> None:
-        # A command must stay on one line, or it could not be copied. The terminal wraps it.
-        is_command = isinstance(content, str) and content.startswith(("kubectl ", "    "))
-        adapted = self.runnable(content) if isinstance(content, str) else content
-        console.print(adapted, style=style or None, soft_wrap=is_command)
+        if not isinstance(content, str):
+            console.print(content, style=style or None)
+            return
+        for line in content.split("\n"):
+            # A command must stay on one line, or it could not be copied. The terminal wraps it.
+            is_command = line.startswith(("kubectl ", "    "))
+            console.print(self.runnable(line), style=style or None, soft_wrap=is_command)
 
     def plain_table(self, rows: Sequence[Sequence[str]]) -> bool:
         """Print a table without the slow import of `rich`, and return whether it was printed.

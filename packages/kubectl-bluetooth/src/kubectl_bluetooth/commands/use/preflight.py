@@ -13,9 +13,10 @@ from ...model.cluster import Cluster, devices_of
 from ...model.diagnosis.waiting import in_use
 from ...model.finding import Finding
 from ...model.forecast.forecast import Forecast, forecast
-from ...model.forecast.turn import Move, Stop, notes_on_tools, to_play, to_stop_rivals
+from ...model.forecast.turn import Move, Stop, notes_on_tools, stopped_by, to_play, to_stop_rivals
 from ...model.programs import Program
 from ...model.text import readable
+from ...model.volumes import volume_loss
 from ...problem import UNFINISHED, Problem
 from ...terminal import Terminal
 
@@ -75,7 +76,15 @@ def _takes_turns(
     Raises Problem if it is not, and could not start without these controllers.
     """
     workload = found.program.workload
-    if objection := turns.objection(kubectl, now, to_play(now, found)):
+    turn = to_play(now, found)
+    if loss := volume_loss(now, [workload, *stopped_by(turn.moves)]):
+        text = f"{in_use(found)} {loss.text}"
+        if found.needs_holders:
+            raise _refusal(replace(loss, text=text))
+        terminal.say(readable(text))
+        terminal.say(f"    {loss.command}")
+        return False
+    if objection := turns.objection(kubectl, now, turn):
         if found.needs_holders:
             raise _refusal(Finding("problem", f"{in_use(found)} {objection}"))
         return False
@@ -101,8 +110,11 @@ def _stopping_rivals(
 ) -> Sequence[Move]:
     """Return the steps that stop the waiting workloads if the user agrees, or raise Problem."""
     turn = to_stop_rivals(now, found)
+    risk = "Its restart could cost it its controllers."
+    if loss := volume_loss(now, stopped_by(turn.moves)):
+        raise _refusal(replace(loss, text=f"{risk} {loss.text}"))
     if reason := turns.why_not(kubectl, now, turn):
-        raise _refusal(Finding("problem", f"Its restart could cost it its controllers. {reason}"))
+        raise _refusal(Finding("problem", f"{risk} {reason}"))
     if not turn.stopped_others:
         return []
     names = " and ".join(map(str, turn.stopped_others))

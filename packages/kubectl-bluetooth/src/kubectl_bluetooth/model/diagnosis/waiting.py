@@ -18,6 +18,7 @@ from ..forecast.forecast import Forecast, forecast
 from ..forecast.shortage import can_get, matching, shortage
 from ..objects import Condition, Object, address_of
 from ..programs import PodClaim, Program
+from ..volumes import volume_loss
 
 PATIENCE = 60.0  # seconds
 _LONGEST_MESSAGE = 400  # characters
@@ -76,6 +77,8 @@ def _cause(cluster: Cluster, program: Program, claim: PodClaim) -> Finding | Non
     if not found.needs_holders:
         # The pod can be older than the workload's template, or wait for its own predecessor.
         return shortage(cluster, program.workload, claim.devices)
+    if loss := volume_loss(cluster, found.best.holders):
+        return replace(loss, text=f"{in_use(found)} {loss.text}")
     if cluster.can_stop(program.workload):
         text = "Pair another controller, or let the workloads take turns with this command:"
         return Finding("problem", f"{in_use(found)} {text}", program.workload.switch)

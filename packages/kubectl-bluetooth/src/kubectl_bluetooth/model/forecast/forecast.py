@@ -17,6 +17,7 @@ from ..cluster import Cluster, Controller, Workload
 from ..finding import Finding
 from ..objects import Object
 from ..programs import Program, allocated_to, our_claims, programs
+from ..volumes import loses_volumes
 from . import placement
 from .allocation import Allocation, TooManyChoicesError
 from .demand import Demand, taken
@@ -159,7 +160,7 @@ class _Search:
             if all(faults):
                 yield from filter(None, faults)
             if best.replicas < program.replicas:
-                yield too_many_replicas(program.workload, program.replicas, best.replicas)
+                yield too_many_replicas(cluster, program.workload, program.replicas, best.replicas)
             return
         claims = self._demand.claims
         yield from filter(None, (find_unmatched_request(cluster, devices) for devices in claims))
@@ -211,7 +212,8 @@ class _Search:
 
         stopped = sorted({user for users in self._users.values() for user in users})
         most = worth(stopped)
-        for spared in list(stopped):
+        # A workload that would lose its volumes cannot be stopped, so it is spared first.
+        for spared in sorted(stopped, key=lambda user: not loses_volumes(self._cluster, user)):
             others = [workload for workload in stopped if workload != spared]
             if worth(others) >= most:
                 stopped = others

@@ -11,6 +11,7 @@ from ..cluster import Cluster, Controller, Workload, options, requests
 from ..finding import Finding
 from ..objects import GROUP, Object
 from ..programs import Program, our_claims
+from ..volumes import volume_loss
 
 # The option for `kubectl patch` that sets the strategy of a Deployment to Recreate.
 RECREATE = """--patch='{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'"""
@@ -199,7 +200,7 @@ def _in_use(cluster: Cluster, workload: Workload, controller: Controller) -> Fin
             for user in cluster.users(other.claim)
             if Workload.of(user) == workload
         }
-        return too_many_replicas(workload, spec["replicas"], len(served))
+        return too_many_replicas(cluster, workload, spec["replicas"], len(served))
     if holder == workload:
         text = f"Its pod {pod['name']} has {controller} in the claim {controller.claim}."
         return Finding("problem", text, f"kubectl describe {workload.arguments}")
@@ -207,13 +208,18 @@ def _in_use(cluster: Cluster, workload: Workload, controller: Controller) -> Fin
     return Finding("problem", text)
 
 
-def too_many_replicas(workload: Workload, replicas: int, possible: int) -> Finding:
+def too_many_replicas(
+    cluster: Cluster, workload: Workload, replicas: int, possible: int
+) -> Finding:
     """Return the problem that only `possible` replicas of a workload can get controllers."""
     text = (
         f"It has {replicas} replicas, and each needs controllers of its own. There are only enough"
-        f" for {possible}, so reduce the replicas:"
+        f" for {possible}"
     )
-    return Finding("problem", text, f"kubectl scale {workload.arguments} --replicas={possible}")
+    if loss := volume_loss(cluster, [workload]):
+        return Finding("problem", f"{text}. {loss.text}", loss.command)
+    command = f"kubectl scale {workload.arguments} --replicas={possible}"
+    return Finding("problem", f"{text}, so reduce the replicas:", command)
 
 
 def is_rolling(spec: Object) -> bool:

@@ -83,8 +83,7 @@ class Turn:
     @property
     def stopped_others(self) -> list[Workload]:
         """The other workloads that the steps stop."""
-        stopped = (move.workload for move in self.moves if isinstance(move, Stop))
-        return [workload for workload in stopped if workload != self.workload]
+        return [workload for workload in stopped_by(self.moves) if workload != self.workload]
 
     @property
     def scaled(self) -> list[Workload]:
@@ -96,6 +95,11 @@ class Turn:
     def ends_a_program(self) -> bool:
         """Whether the steps end pods, so that the user has to agree."""
         return any(isinstance(move, Stop | Restart) for move in self.moves)
+
+
+def stopped_by(moves: Sequence[Move]) -> list[Workload]:
+    """Return the workloads that some steps scale to zero."""
+    return [move.workload for move in moves if isinstance(move, Stop)]
 
 
 def to_play(cluster: Cluster, found: Forecast, *, may_patch: bool = True) -> Turn:

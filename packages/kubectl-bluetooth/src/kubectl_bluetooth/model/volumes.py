@@ -1,0 +1,34 @@
+"""Keeps every command and all advice from scaling down a workload that would lose its volumes.
+
+With `persistentVolumeClaimRetentionPolicy.whenScaled: Delete`, Kubernetes deletes the
+PersistentVolumeClaims of each pod that a StatefulSet loses by scaling. A restart keeps them.
+https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#persistentvolumeclaim-retention
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from .cluster import Cluster, Workload
+from .finding import Finding
+
+_POLICY = "persistentVolumeClaimRetentionPolicy"
+_RETAIN = f"""--patch='{{"spec":{{"{_POLICY}":{{"whenScaled":"Retain"}}}}}}'"""
+
+
+def loses_volumes(cluster: Cluster, workload: Workload) -> bool:
+    """Return whether scaling a workload down would delete PersistentVolumeClaims."""
+    spec = cluster.workloads.get(workload, {}).get("spec", {})
+    return bool(spec.get("replicas")) and spec.get(_POLICY, {}).get("whenScaled") == "Delete"
+
+
+def volume_loss(cluster: Cluster, scaled_down: Iterable[Workload]) -> Finding | None:
+    """Return a problem and its remedy if one of these workloads must not be scaled down."""
+    for workload in scaled_down:
+        if loses_volumes(cluster, workload):
+            text = (
+                f"Scaling {workload} down would delete its volumes, because it has"
+                f" {_POLICY}.whenScaled: Delete. Set that to Retain in its manifest, or run:"
+            )
+            return Finding("problem", text, f"kubectl patch {workload.arguments} {_RETAIN}")
+    return None

@@ -6,7 +6,9 @@ packages/operator/tests/test_kills.py does the same in one process, hundreds of 
 from __future__ import annotations
 
 import asyncio
+import os
 import random
+import signal
 
 import pytest
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
@@ -93,6 +95,31 @@ async def test_after_a_kill_during_the_service_discovery_the_advice_to_pair_agai
         await scenario.wait_until_stored()
 
 
+async def test_after_a_kill_before_hid_is_open_the_gamepad_works_without_a_press(
+    client, system, logs, namespace
+):
+    async with SlowPad(logs, stuck="answer") as pad, Client.open() as bluez:
+        scenario = Scenario(client, system, pad, DUALSENSE, namespace)
+        await scenario.wait_for_adapter()
+        await scenario.request_pairing(device=scenario.address)
+        await pad.advertise()
+        await pad.wait_stuck()
+        # bluetoothd finishes the service discovery only while the caller of Pair exists.
+        os.kill(system.operator.pid, signal.SIGSTOP)
+        try:
+            await pad.resume()
+            address = Address(scenario.address)
+            await bluez.until(lambda it: it.require_device(address).services_resolved, 120)
+        finally:
+            system.operator.kill()
+        await pad.wait_connected(False)  # the kernel ends the idle link
+        assert not pad.usable
+        system.start_operator()
+        await scenario.wait_until_paired()
+        await pad.wait_usable()
+        await scenario.wait_until_stored()
+
+
 async def test_after_a_kill_between_the_bond_and_the_trust_one_press_connects_the_gamepad(
     client, system, dualsense, namespace
 ):
@@ -110,6 +137,10 @@ async def test_after_a_kill_between_the_bond_and_the_trust_one_press_connects_th
     await dualsense.sleep()
     assert await restart(system)
     await scenario.wait_for_phase("Paired")
+    peripheral = await settled(scenario)
+    ready = condition(peripheral, "Ready")
+    advice = ready if ready["status"] == "False" else condition(peripheral, "Connected")
+    assert "Press a button" in advice["message"]
     await dualsense.wake()
     await scenario.wait_until_stored()
 
@@ -127,9 +158,6 @@ async def test_ten_kills_during_pairings_and_unpairings_lose_nothing(
         await hold_buttons_until_paired(scenario, name)
         if asks_to_pair_again(await settled(scenario)):
             await scenario.pair(f"{name}-again")
-        elif not dualsense.connected:
-            # The killed operator has not opened HID, so the gamepad needs a press of its button.
-            await dualsense.wake()
         await scenario.wait_until_stored()
         await dualsense.wait_usable()
 

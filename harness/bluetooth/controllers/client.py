@@ -285,6 +285,7 @@ class SlowPad(DualSense):
 
     `stuck` names the step. With "link" the gamepad does not answer the connection request, with
     "bond" it does not confirm the pairing, and with "services" it does not answer SDP requests.
+    With "answer" it answers the first SDP request only after `resume`.
     """
 
     kind = "slowpad"

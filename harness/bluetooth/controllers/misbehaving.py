@@ -47,13 +47,21 @@ class SlowPadPeer(DualSensePeer):
             device.host.on("connection_request", lambda *_: self.emit(event="stuck"))
         if self.stuck == "services":
             device.sdp_server.on_pdu = lambda _pdu: self.emit(event="stuck")
+        if self.stuck == "answer":
+            device.sdp_server.on_pdu = lambda pdu: self._spawn(self._answer_later(pdu))
         return device
+
+    async def _answer_later(self, pdu: bytes) -> None:
+        if self.stuck:
+            self.emit(event="stuck")
+        await self.released.wait()
+        self.device.sdp_server.on_pdu(pdu)
 
     async def resume(self) -> None:
         if self.stuck == "link":
             self.device.host.remove_all_listeners("connection_request")
             self.device.host.on("connection_request", self.device.on_connection_request)
-        if self.stuck == "services":
+        if self.stuck in ("services", "answer"):
             del self.device.sdp_server.on_pdu
         self.stuck = ""
         self.released.set()

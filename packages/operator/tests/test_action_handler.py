@@ -27,6 +27,7 @@ from bluetooth_operator.plan.actions import (
     Delete,
     Disconnect,
     NoAnswer,
+    OpenInput,
     Reconnect,
     RemoveFinalizer,
     SaveBond,
@@ -41,7 +42,7 @@ from bluetooth_operator.plan.actions import (
     WriteStatus,
 )
 from bluetooth_operator.plan.events import Event
-from bluetooth_operator.world import Uninstall
+from bluetooth_operator.world import Uninstall, WindowState
 from bluezclient import Address, Client
 from bluezclient.testing import FakeBluez, LoopbackBroker
 from draplugin import Prepared
@@ -226,6 +227,25 @@ async def test_a_device_is_disconnected_and_called_unless_it_connects_by_itself(
     fake_bluez.calls.clear()
     await handler.execute(Reconnect(RADIO, PAD))
     assert [call.member for call in fake_bluez.calls] == ["Disconnect", *call]
+
+
+@pytest.mark.parametrize("is_off", [False, True])
+async def test_one_call_finishes_an_interrupted_pairing(handler, bluez, fake_bluez, is_off):
+    path = f"/org/bluez/hci0/{PAD.path_segment}"
+    fake_bluez.announce(path, {"org.bluez.Input1": {"ReconnectMode": "device"}})
+    await bluez.until(lambda state: state.devices[path].reconnect_mode == "device", 30)
+    if is_off:
+        fake_bluez.fail_next("Connect", "Failed", "br-connection-page-timeout")
+    fake_bluez.calls.clear()
+    await handler.execute(OpenInput(RADIO, PAD, "uid"))
+    assert [call.member for call in fake_bluez.calls] == ["Connect"]
+    assert handler.finished_pairings.observe({}) == {PAD: "uid"}
+
+
+async def test_an_uninterrupted_pairing_stays_finished_after_its_window_has_closed(handler):
+    assert handler.finished_pairings.observe({"uid": WindowState(approved=PAD)}) == {}
+    handler.finished_pairings.observe({"uid": WindowState(paired=PAD)})
+    assert handler.finished_pairings.observe({}) == {PAD: "uid"}
 
 
 async def test_an_le_input_device_is_untrusted_and_disconnected_before_it_is_blocked(

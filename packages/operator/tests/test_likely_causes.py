@@ -152,8 +152,8 @@ WITHOUT_NODES = {
     "no services": ("LinkKey", "", b"", False, "Pair it again."),
     "only advertised services": ("LinkKey", HID, b"", False, "Pair it again."),
     "the discovery may still run": ("LinkKey", "", b"", True, "seconds after the pairing."),
-    "a complete bond": ("LinkKey", HID, RECORDS, False, "Switch the device on once."),
-    "LE repeats the discovery": ("LongTermKey", "", b"", False, "Switch the device on once."),
+    "a complete bond": ("LinkKey", HID, RECORDS, False, "Press a button to connect it."),
+    "LE repeats the discovery": ("LongTermKey", "", b"", False, "Press a button to connect it."),
 }
 
 

@@ -31,6 +31,7 @@ from ..plan.actions import (
     HoldBond,
     IfAbandoned,
     LoadBonds,
+    OpenInput,
     Precondition,
     RemoveFiles,
     SetPowered,
@@ -49,6 +50,7 @@ from .api.leadership import Leadership
 from .api.write_limiter import WriteLimiter
 from .bluez.calls import call_bluez
 from .bluez.disconnect_calls import SwitchOffs
+from .bluez.finished_pairings import FinishedPairings
 from .bluez.le_commands import LeCommands
 from .bluez.storage import BondStorage
 from .kubelet.udev_file_mounts import deliver
@@ -92,6 +94,7 @@ class ActionHandler:
         self._write_limiter = WriteLimiter()
         self.uninstall = Uninstall()
         self.switch_offs = SwitchOffs(api, bluez)
+        self.finished_pairings = FinishedPairings(bluez)
 
     async def execute(self, action: Action) -> None:
         """Execute one action of a plan, and pass on any error that it raises.
@@ -125,6 +128,8 @@ class ActionHandler:
                 await self._update_claim_nodes(action)
             case SwitchOff():
                 await self.switch_offs.execute(action)
+            case OpenInput():
+                await self.finished_pairings.execute(action)
             case SetPowered() | TakeDown():
                 await self._change_power(action)
             case _ if isinstance(action, ApiCall):

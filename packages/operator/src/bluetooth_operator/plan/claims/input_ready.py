@@ -83,7 +83,7 @@ def _why_no_node(world: World, controller: Controller) -> str:
         return "The device has no device files yet. They appear a few seconds after the pairing."
     if lacks_service_records(controller):
         return "The pairing ended before the services of the device were read. Pair it again."
-    return "The buttons of the device are not known yet. Switch the device on once."
+    return "The buttons of the device are not known yet. Press a button to connect it."
 
 
 def relay_error(world: World, address: Address) -> str:

@@ -91,6 +91,37 @@ def test_helm_installs_after_a_restore_and_a_second_one_completes_it(kubectl, pl
     check_restored(kubectl, "pads")
 
 
+def test_a_restore_gives_no_trust_back_and_a_backup_loses_no_key(kubectl, plugin):
+    def change(**spec):
+        kubectl("patch", "peripheral", PAD, "--type=merge", "-p", json.dumps({"spec": spec}))
+
+    def settings():
+        (found,) = items(kubectl, "peripherals")
+        return [found["spec"][field] for field in ("trusted", "useCable", "sharedWithNode")]
+
+    other = secret("2", held="2" * 12)
+    change(trusted=True, sharedWithNode=True)
+    plugin("backup", "pads.json")
+    change(useCable=False, sharedWithNode=False)
+    kubectl("delete", *KEYS, "-n", OLD)
+    kubectl.apply(other)
+    assert f"lost the key of {PAD}" in plugin("backup", "pads.json", "--force")
+    plugin("restore", "pads.json", "--yes")
+    assert secret("1")["data"] in [it["data"] for it in items(kubectl, *KEYS, "-n", OLD)]
+
+    change(useCable=True, sharedWithNode=True)
+    plugin("backup", "pads.json", "--force")
+    change(useCable=False, sharedWithNode=False)
+    assert "does not get" in plugin("restore", "pads.json", "--yes")
+    assert settings() == [True, False, False]
+
+    kubectl("delete", "peripheral", PAD)
+    kubectl("delete", *KEYS, "-n", OLD)
+    assert f"unblock {PAD}" in plugin("restore", "pads.json", "--yes")
+    assert "nothing is left to restore" in plugin("restore", "pads.json")
+    assert settings() == [False, False, False]
+
+
 def test_doctor_finds_the_keys_in_another_namespace_and_its_command_fetches_them(kubectl, plugin):
     kubectl("create", "namespace", "before")
     moved = secret("1")
@@ -114,6 +145,14 @@ def test_an_encrypted_key_is_recognised_replaced_only_on_request_and_adopted(kub
         (found,) = items(kubectl, *KEYS, "-n", OLD)
         return KEYRING.parse(found).files["info"].partition(b"\nKey=")[2][:1]
 
+    def name_of_held(digit):
+        found = {
+            it["metadata"]["name"]: KEYRING.parse(it) for it in items(kubectl, *KEYS, "-n", OLD)
+        }
+        (name,) = (it for it, bond in found.items() if b"Key=" + digit in bond.files["info"])
+        assert found[name].held
+        return name
+
     put(secret("1", KEYRING, request="first"))
     assert "without these keys from that file: k1" in plugin("backup", "pads.json")
     put(secret("1", KEYRING, request="first"))
@@ -129,7 +168,9 @@ def test_an_encrypted_key_is_recognised_replaced_only_on_request_and_adopted(kub
     assert "Several keys" in plugin("adopt", PAD, status=2)
     held = f"bluetooth-bond-{PAD}-held-{'3' * 12}"
     assert "Add --yes" in plugin("adopt", held, status=3)
-    plugin("adopt", held, "--yes")
+    back = plugin("adopt", held, "--yes").split()[-1]
+    plugin("adopt", back, "--yes")
+    assert "is held in turn" in plugin("adopt", name_of_held(b"3"), "--yes")
     plugin("adopt", PAD, "--discard", "--yes")
     assert digit() == b"3"
     assert "No key of" in plugin("adopt", PAD, status=2)

@@ -70,6 +70,18 @@ def test_a_file_of_two_gigabytes_is_refused(command, tmp_path):
     assert "has more than" in output
 
 
+def test_restore_refuses_a_secret_of_100_mebibytes(tmp_path):
+    head = {"apiVersion": "v1", "kind": "Secret", "type": "bluetooth.liken.sh/bond"}
+    metadata = {"name": "bluetooth-bond-a0-ab-51-33-b7-12"}
+    secret = head | {"metadata": metadata, "data": {"info": "A" * 100 * 2**20}}
+    (tmp_path / "file").write_text(json.dumps(secret))
+    status, output = run(
+        "kubectl_bluetooth", "restore", "--kubeconfig=/dev/null", tmp_path / "file"
+    )
+    (tmp_path / "file").unlink()
+    assert (status, "has more than 1 MiB" in output) == (2, True)
+
+
 FILES = {
     "nested more than 100 levels": CLASS + "spec: " + "[" * 100_000,
     "more than 100 levels": '{"a": ' * 100_000,

@@ -123,7 +123,7 @@ def test_the_operator_and_the_plugin_read_the_cable_of_a_peripheral(stored) -> N
 
 
 @for_each("cdi-hidraw")
-def test_a_restore_allows_the_cable_again_and_says_so(stored) -> None:
+def test_a_restore_allows_the_cable_of_an_unedited_peripheral_and_says_so(stored) -> None:
     (saved,) = stored.json("backup-cable")
     present = saved | {"spec": saved["spec"] | {"useCable": False}}
     backup, cluster = (Objects({}, {PAD.dashes: item}, {}) for item in (saved, present))

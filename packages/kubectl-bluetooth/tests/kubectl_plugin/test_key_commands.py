@@ -8,6 +8,7 @@ import pytest
 from kubectl_bluetooth.cluster.kubectl import Kubectl, KubectlError
 from kubectl_bluetooth.cluster.stored_keys import (
     BLOCKED,
+    FIRST_PAIRED,
     HELD,
     IDENTITY,
     KEY,
@@ -30,6 +31,7 @@ from kubectl_bluetooth.terminal import Terminal
 from .conftest import refused
 
 DONGLE, PAD = "04-4a-69-66-92-27", "a0-ab-51-33-b7-12"
+NEW_DONGLE = "04-00-00-00-00-02"
 BOND_NAME, IDENTITY_NAME = f"bluetooth-bond-{PAD}", f"bluetooth-identity-{DONGLE}"
 NAMESPACE = f"{GROUP}/namespace"
 KUBECTL = Kubectl("--namespace=system")
@@ -60,6 +62,11 @@ def identity(key, is_held=False):
 def peripheral(trusted):
     head = {"apiVersion": f"{GROUP}/v1alpha1", "kind": "Peripheral"}
     return head | {"metadata": {"name": PAD}, "spec": {"trusted": trusted}}
+
+
+def adapter(name=DONGLE, **metadata):
+    head = {"apiVersion": f"{GROUP}/v1alpha1", "kind": "Adapter"}
+    return head | {"metadata": {"name": name, **metadata}, "spec": {}, "status": {"node": "den"}}
 
 
 class MemoryCluster:
@@ -106,6 +113,9 @@ class MemoryCluster:
         elif verb == "patch":
             patch = json.loads(arguments[-1].removeprefix("--patch="))
             self.objects[arguments[1]]["spec"] |= patch["spec"]
+            if annotations := patch.get("metadata", {}).get("annotations"):
+                metadata = self.objects[arguments[1]]["metadata"]
+                metadata["annotations"] = metadata.get("annotations", {}) | annotations
         else:
             assert verb == "annotate"
             name, _, value = arguments[2].partition("=")
@@ -125,6 +135,7 @@ class MemoryCluster:
             raise refused("AlreadyExists")
         if verb == "replace":
             assert item["metadata"].get("resourceVersion") == present["metadata"]["resourceVersion"]
+        item["metadata"] |= {"resourceVersion": "6", "creationTimestamp": "2027-01-16T08:00:00Z"}
         self.add(item)
 
 
@@ -157,11 +168,11 @@ class User(Terminal):
 ADOPTIONS = {
     "the device has no other key": ([held("11")], PAD, False, "", {"11"}),
     "the device has the same key": ([held("11"), bond("11")], PAD, False, "", {"11"}),
-    "the device has another key": ([held("11"), bond("22")], PAD, False, "Replace the key", {"11"}),
+    "the device has another key": ([held("11"), bond("22")], PAD, False, "Replace the key", {"11", "held 22"}),
     "the key is discarded": ([held("11"), bond("22")], PAD, True, "Delete the held key", {"22"}),
     "the only key is discarded": ([held("11")], PAD, True, "Delete the held key", set()),
     "the radio has no other key": ([identity("11", True)], DONGLE, False, "", {"11"}),
-    "the radio has another key": ([identity("11", True), identity("22")], DONGLE, False, "Replace the identity key", {"11"}),
+    "the radio has another key": ([identity("11", True), identity("22")], DONGLE, False, "Replace the identity key", {"11", "held 22"}),
     "the radio's key is discarded": ([identity("11", True), identity("22")], DONGLE, True, "Delete the held identity key", {"22"}),
     "other held keys stay": ([held("11"), identity("33", True)], PAD, True, "Delete the held key", {"held 33"}),
 }  # fmt: skip
@@ -190,7 +201,7 @@ def test_adopt_in_a_script_replaces_a_key_only_with_yes(cluster, terminal):
         adopt(KUBECTL, terminal, PAD, discard=False, yes=False)
     assert cluster.writes == []
     assert adopt(KUBECTL, terminal, PAD, discard=False, yes=True) == OK
-    assert cluster.keys() == {"11"}
+    assert cluster.keys() == {"11", "held 22"}
 
 
 def test_adopt_does_not_choose_among_several_held_keys(cluster, terminal):
@@ -217,7 +228,44 @@ def test_a_held_key_stays_if_it_cannot_be_stored(cluster, terminal):
     cluster.refuses = "replace"
     with pytest.raises(Exception, match="Forbidden"):
         adopt(KUBECTL, terminal, PAD, discard=False, yes=True)
+    assert cluster.keys() == {"held 11", "22", "held 22"}
+    cluster.refuses = ""
+    adopt(KUBECTL, terminal, f"{BOND_NAME}-held-11", discard=False, yes=True)
+    assert cluster.keys() == {"11", "held 22"}
+
+
+@pytest.mark.parametrize(
+    ("secrets", "address"),
+    [([held("11"), bond("22")], PAD), ([identity("11", True), identity("22")], DONGLE)],
+    ids=["bond", "identity key"],
+)
+def test_a_second_adoption_brings_the_replaced_key_back(cluster, terminal, secrets, address):
+    cluster.add(*secrets)
+    for _ in range(2):
+        adopt(KUBECTL, terminal, address, discard=False, yes=True)
     assert cluster.keys() == {"held 11", "22"}
+    used = secrets[1]["metadata"]
+    assert cluster.objects[used["name"]]["metadata"]["labels"] == used["labels"]
+
+
+def test_adopt_refuses_the_key_of_a_radio_that_is_gone_until_it_is_back(cluster, terminal):
+    working = bond("22")
+    working["metadata"]["labels"][RADIO] = NEW_DONGLE
+    cluster.add(held("11"), working, adapter(NEW_DONGLE))
+    with pytest.raises(Problem, match=f"stop working.*radio {DONGLE}, which no node has"):
+        adopt(KUBECTL, terminal, PAD, discard=False, yes=True)
+    assert cluster.writes == []
+    cluster.add(adapter(DONGLE))
+    user = User("y")
+    assert adopt(KUBECTL, user, PAD, discard=False, yes=False) == OK
+    assert f"radio {NEW_DONGLE}, and the held key is for radio {DONGLE}." in user.questions[0]
+
+
+@pytest.mark.parametrize("radio", [DONGLE, NEW_DONGLE])
+def test_adopt_calls_a_key_in_use_only_if_a_node_has_its_radio(cluster, terminal, capsys, radio):
+    cluster.add(held("11"), adapter(radio))
+    adopt(KUBECTL, terminal, PAD, discard=False, yes=True)
+    assert ("in use" in capsys.readouterr().err) is (radio == DONGLE)
 
 
 @pytest.mark.parametrize(
@@ -261,7 +309,7 @@ def test_adopt_lifts_no_block(cluster, terminal, capsys, items, is_blocked):
 def test_adopt_blocks_the_device_before_its_key_is_usable(cluster, terminal):
     cluster.add(held("11", True), bond("22"), peripheral(True))
     adopt(KUBECTL, terminal, PAD, discard=False, yes=True)
-    assert cluster.writes == ["patch", "replace", "delete"]
+    assert cluster.writes == ["patch", "create", "replace", "delete"]
 
 
 def encrypted(data, request="", radio=DONGLE):
@@ -339,13 +387,140 @@ def test_a_replaced_key_keeps_the_block_of_its_secret(cluster, restore_of, is_bl
 def test_a_backup_is_private_and_replaces_a_file_only_with_force(cluster, terminal, tmp_path):
     cluster.add(bond("11"))
     path = tmp_path / "backup.json"
-    path.write_text("an earlier backup")
+    path.write_text("{an earlier backup")
     with pytest.raises(Problem, match="--force"):
         backup(KUBECTL, terminal, str(path), force=False)
-    assert path.read_text() == "an earlier backup"
+    assert path.read_text() == "{an earlier backup"
     backup(KUBECTL, terminal, str(path), force=True)
     assert BOND_NAME in path.read_text()
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
+
+
+OTHER = "a0-ab-51-33-b7-13"
+ACCESS = {"useCable": True, "sharedWithNode": True}
+NO_ACCESS = {"useCable": False, "sharedWithNode": False}
+
+
+def device(address=PAD, key="11", is_imported=False, **spec):
+    """Return the Peripheral and the Secret of a trusted device that was paired in 2025."""
+    item = peripheral(True)
+    item["spec"] |= spec
+    stored = bond(key)
+    if not is_imported:
+        stored["metadata"]["annotations"][FIRST_PAIRED] = "2025-01-01T00:00:00Z"
+    return json.loads(json.dumps([item, stored]).replace(PAD, address))
+
+
+@pytest.fixture
+def saved(cluster, terminal, tmp_path):
+    """Returns the items of a backup of these objects, and leaves the cluster empty."""
+
+    def save(*items):
+        cluster.add(*items)
+        backup(KUBECTL, terminal, str(tmp_path / "pads.json"), force=True)
+        cluster.objects.clear()
+        return json.loads((tmp_path / "pads.json").read_text())["items"]
+
+    return save
+
+
+FIRST = adapter(uid="first", creationTimestamp="2024-01-01T00:00:00Z")
+SECOND = adapter(uid="second", creationTimestamp="2026-01-01T00:00:00Z")
+IMPORTED = device(OTHER, "22", is_imported=True)
+# The Adapter that was saved (without a UID, as before 0.7.0), the other saved objects, and the
+# cluster -> whether the missing pad returns blocked.
+RETURNS = {
+    "it was the only device": (FIRST, [], [FIRST], True),
+    "kubectl has saved it": (None, [], [FIRST], True),
+    "the CRDs were created again": (FIRST, device(OTHER, "22"), [SECOND, *device(OTHER, "22")], True),
+    "an old backup of the only device": (adapter(), [], [FIRST], True),
+    "an old backup, and another of its keys": (adapter(), IMPORTED, [SECOND, *IMPORTED], True),
+    "an empty cluster": (FIRST, [], [], False),
+    "a new cluster with the radio": (FIRST, [], [SECOND], False),
+    "an old backup in a new cluster": (adapter(), [], [SECOND], False),
+    "a new cluster has imported a key too": (FIRST, IMPORTED, [SECOND, *IMPORTED], False),
+    "a new cluster has paired another pad": (FIRST, device(OTHER, "22"), [SECOND, *device(OTHER, "33")], False),
+    "only the Secret was lost": (FIRST, [], [FIRST, device(**ACCESS)[0]], False),
+    "only the Peripheral was lost": (FIRST, [], [SECOND, device()[1]], False),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("radio", "others", "present", "blocks"), RETURNS.values(), ids=RETURNS)
+def test_an_unpaired_device_returns_blocked(
+    cluster, saved, restore_of, capsys, radio, others, present, blocks
+):
+    items = saved(radio, *device(**ACCESS), *others) if radio else [FIRST, *device(**ACCESS)]
+    cluster.add(*present)
+    for _ in range(2):
+        restore_of(items, User("y"))
+        expected = {"trusted": False} if blocks else {"trusted": True, **ACCESS}
+        assert cluster.objects[PAD]["spec"] == expected
+        assert cluster.objects[BOND_NAME]["metadata"]["annotations"][BLOCKED] == str(blocks).lower()
+    assert (f"unblock {PAD}" in capsys.readouterr().out) is blocks
+
+
+def test_a_device_that_was_unpaired_after_a_move_returns_blocked(cluster, saved, restore_of):
+    items = saved(FIRST, *device())
+    cluster.add(SECOND)
+    restore_of(items, User("y"))
+    assert not cluster.is_blocked()
+    del cluster.objects[PAD], cluster.objects[BOND_NAME]
+    restore_of(items, User("y"))
+    assert cluster.is_blocked()
+
+
+def test_a_restore_into_the_unchanged_cluster_writes_nothing(cluster, saved, restore_of):
+    items = saved(FIRST, *device())
+    cluster.add(FIRST, *device())
+    restore_of(items, User("y"))
+    assert cluster.writes == []
+
+
+@pytest.mark.parametrize(
+    ("generation", "key", "expected"),
+    [(2, "11", NO_ACCESS), (1, "22", NO_ACCESS), (1, "11", ACCESS)],
+    ids=["edited", "paired again", "created by the operator from the key"],
+)
+def test_a_restore_gives_no_access_back(cluster, restore_of, generation, key, expected):
+    present, stored = device(key=key, **NO_ACCESS)
+    present["metadata"]["generation"] = generation
+    cluster.add(present, stored)
+    restore_of(device(alias="Red", **ACCESS), User("y"))
+    assert cluster.objects[PAD]["spec"] == {"trusted": True, "alias": "Red", **expected}
+
+
+def test_a_forced_backup_keeps_a_key_that_the_cluster_has_lost(saved, tmp_path, capsys):
+    saved(*device(), *device(OTHER, "22"))
+    items = saved(peripheral(False), *device(OTHER, "22"))
+    (kept,) = (item for item in items if item["metadata"]["name"] == BOND_NAME)
+    assert (kept["data"], kept["metadata"]["annotations"][BLOCKED]) == (bond("11")["data"], "true")
+    assert f"lost the key of {PAD}" in capsys.readouterr().err
+    assert not list(tmp_path.glob("bluetooth-backup-*"))
+
+
+@pytest.mark.parametrize(
+    ("later", "copies"),
+    [
+        pytest.param([*device(OTHER, "22"), identity("33")], 1, id="the device is gone"),
+        pytest.param([*device(key="22"), identity("33")], 1, id="another key"),
+        pytest.param([*device(), identity("44")], 1, id="another identity key"),
+        pytest.param([*device(), *device(OTHER, "22"), identity("33")], 0, id="one more device"),
+    ],
+)
+def test_a_forced_backup_sets_a_file_with_other_keys_aside(saved, tmp_path, later, copies):
+    earlier = saved(*device(), identity("33"))
+    for _ in range(2):
+        assert len(saved(*later)) == len(later)
+    found = list(tmp_path.glob("bluetooth-backup-*.json"))
+    assert [json.loads(path.read_text())["items"] for path in found] == [earlier] * copies
+    assert all(stat.S_IMODE(path.stat().st_mode) == 0o600 for path in found)
+
+
+def test_a_forced_backup_sets_a_damaged_file_aside(saved, tmp_path):
+    damaged = json.dumps(bond("22"))[:-1]
+    (tmp_path / "pads.json").write_text(damaged)
+    saved(*device())
+    assert [path.read_text() for path in tmp_path.glob("bluetooth-backup-*")] == [damaged]
 
 
 def test_a_restored_key_is_marked_if_only_the_saved_peripheral_blocks_it(cluster, restore_of):

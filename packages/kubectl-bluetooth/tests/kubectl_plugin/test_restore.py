@@ -116,6 +116,8 @@ REFUSED = {
     WHOLE[:-9]: "is damaged, or is not a backup: see its line 1",
     '{"kind": "List"}': "is damaged",
     WHOLE.replace('"info": "', '"info": "!'): f"see Secret {BOND}",
+    WHOLE.replace('"info": "', '"info": "A'): f"see Secret {BOND}",
+    json.dumps(secret(labels={"a": []})): "see the labels",
     json.dumps(secret("default-token")): "There is no key",
     json.dumps(item("Peripheral", "--all")): "see Peripheral --all",
     json.dumps(secret(annotations={"bluetooth.liken.sh/format": "3"})): "from a later release",
@@ -130,6 +132,31 @@ def test_a_file_that_is_no_backup_is_refused_without_showing_a_key(tmp_path, tex
     with pytest.raises(Problem, match=error) as raised:
         backup_files.read(None, [str(tmp_path / "file")])
     assert secret()["data"]["info"][:8] not in str(raised.value)
+
+
+@pytest.mark.parametrize("levels", [100, 101, 500, 100_000])
+def test_a_file_can_be_nested_100_levels_deep(tmp_path, levels):
+    nested = "[" * (levels - 2) + "]" * (levels - 2)
+    (tmp_path / "file").write_text(json.dumps(TRUSTED).replace("true", nested))
+    if levels == 100:
+        assert PAD in backup_files.read(None, [str(tmp_path / "file")])[0].peripherals
+    else:
+        with pytest.raises(Problem, match="nested more than 100 levels"):
+            backup_files.read(None, [str(tmp_path / "file")])
+
+
+def test_many_documents_are_parsed_without_copying_the_rest_of_the_text(tmp_path, monkeypatch):
+    texts = []
+    decode = json.JSONDecoder.raw_decode
+
+    def recorded(self, text, *position):
+        texts.append(text)
+        return decode(self, text, *position)
+
+    (tmp_path / "file").write_text(f"{WHOLE}\r\n " * 3)
+    monkeypatch.setattr(json.JSONDecoder, "raw_decode", recorded)
+    assert list(backup_files.read(None, [str(tmp_path / "file")])[0].secrets) == [BOND]
+    assert [text is texts[0] for text in texts] == [True] * 3
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])

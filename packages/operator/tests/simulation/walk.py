@@ -399,6 +399,11 @@ class Walk:
         for name, key in self.fleet.held().items():
             if "identity" in name:
                 self._decide_about_identity(name)
+            elif key in wanted and self._would_strand(wanted[key]):
+                # `adopt` refuses, and advises discarding the key.
+                self.revoked[wanted[key].address] = key
+                self.guard.given_up.add(key)
+                self.server.delete(SECRETS, name)
             elif key in wanted and self.fleet.stored_key(wanted[key]) != key:
                 if key in self.guard.blocked_keys:
                     self.guard.restored_blocked.add(wanted[key].address)
@@ -406,6 +411,13 @@ class Walk:
                 self.by_user.append(self.server.stored["Secret", secret_of(wanted[key])])
             else:
                 self.server.delete(SECRETS, name)
+
+    def _would_strand(self, pad: Pad) -> bool:
+        """Whether a node has the radio of the stored key, and none has that of the pad's key."""
+        secret = self.server.stored.get(("Secret", secret_of(pad)))
+        if secret is None or self.fleet.node_of(pad.radio):
+            return False
+        return bool(self.fleet.node_of(Address(secret["metadata"]["labels"][names.ADAPTER_LABEL])))
 
     def _decide_about_identity(self, name: str) -> None:
         """Either decision gives one of the two keys up."""
@@ -431,15 +443,8 @@ class Walk:
         if self.fleet.held():
             # `adopt` refuses while an unpairing runs, and an unpairing waits for these pods.
             await self._evict()
-            decided = set(self.fleet.held().values())
-            stranded = {pad.key for pad in self.fleet.pads if pad.radio not in self.fleet.radios}
             self._decide_about_held_keys()
             await asyncio.sleep(SETTLE)
-            if decided & stranded and not decided & set(self.fleet.held().values()):
-                # The user has adopted the key of a radio that was thrown away. A node then holds
-                # the key that this has replaced, instead of deleting it.
-                self._decide_about_held_keys()
-                await asyncio.sleep(SETTLE)
             assert not self.fleet.held(), "a key is held again"
         await self._evict()
 

@@ -50,7 +50,9 @@ def add_key_options(*commands: argparse.ArgumentParser) -> None:
         default="",
         help="the file to write, or - for stdout; the default is bluetooth-backup-DATE-TIME.json",
     )
-    backup.add_argument("--force", action="store_true", help="overwrite the file if it exists")
+    backup.add_argument(
+        "--force", action="store_true", help="replace the file if it exists, and keep its keys"
+    )
     restore.add_argument(
         "file", metavar="FILE", nargs="+", help="a backup in JSON or YAML, or - for stdin"
     )

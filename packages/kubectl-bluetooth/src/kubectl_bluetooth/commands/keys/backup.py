@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 import os
+import shlex
+import shutil
 import tempfile
 import time
 from pathlib import Path
@@ -13,14 +15,17 @@ from ...cluster.kubectl import Kubectl, Object
 from ...cluster.stored_keys import BLOCKED, FIRST_PAIRED, KEY, Objects
 from ...problem import OK, UNFINISHED, USAGE, Problem
 from ...terminal import Terminal
+from . import backup_files
+from .key_comparison import has_same_key
 from .namespace import operator_namespace
+from .unpaired import with_origin
 
 
 def backup(kubectl: Kubectl, terminal: Terminal, file: str, force: bool) -> int:
     """Save the cluster's keys, Adapters and Peripherals as JSON. Return the exit status.
 
     `file` is a path, or "-" for stdout. If it is empty or a folder, the backup gets a new name with
-    the current time. An existing file is replaced only with `force`.
+    the current time. An existing file is replaced only with `force`, and no key in it is lost.
     """
     path = Path(file)
     if path.is_dir():
@@ -37,6 +42,10 @@ def backup(kubectl: Kubectl, terminal: Terminal, file: str, force: bool) -> int:
     if not secrets:
         message = f"The namespace {namespace} has no keys, so nothing was saved."
         raise Problem(f"{message} If they are in another one, add --namespace.", UNFINISHED)
+    if file != "-" and path.is_file() and path.stat().st_size:
+        lost = _rescue(kubectl, terminal, path, items)
+        items += lost
+        secrets += lost
     text = json.dumps({"apiVersion": "v1", "kind": "List", "items": items}, indent=1) + "\n"
     if file == "-":
         terminal.ready()
@@ -78,7 +87,63 @@ def contents(cluster: Objects) -> list[Object]:
         and stored_keys.address(name) not in unpaired
         and not _is_deleted(secret)
     ]
-    return [*map(stored_keys.portable, (*cluster.adapters.values(), *kept.values(), *secrets))]
+    adapters = map(with_origin, cluster.adapters.values())
+    return [*map(stored_keys.portable, (*adapters, *kept.values(), *secrets))]
+
+
+def _rescue(kubectl: Kubectl, terminal: Terminal, path: Path, items: list[Object]) -> list[Object]:
+    """Preserve the keys that only the file at `path` has, before `items` replace that file.
+
+    Returns the Secrets to add to the new backup: the keys that the cluster has lost although their
+    devices are still paired. If the file has any other key that `items` lack, or may have one
+    because it is unreadable, it is copied to a new name.
+    """
+    try:
+        earlier, _ = backup_files.read(kubectl, [str(path)])
+    except Problem:
+        terminal.say(f"{path} could not be read as a backup, so it is kept as {_copy(path)}.")
+        return []
+    new = {(item["kind"], item["metadata"]["name"]): item for item in items}
+    lost = []
+    dropped = set()
+    for name, secret in sorted(earlier.secrets.items()):
+        role = stored_keys.role(name)
+        address = stored_keys.address(name)
+        present = new.get(("Secret", name))
+        peripheral = new.get(("Peripheral", address))
+        if present and (present["data"] == secret["data"] or has_same_key(secret, present)):
+            continue
+        if role == "bond" and peripheral and not present:
+            lost.append(_marked(secret, peripheral))
+            terminal.say(
+                f"The cluster has lost the key of {address}, so the backup keeps its earlier copy."
+                f" To get it back, run: kubectl bluetooth restore {shlex.quote(str(path))}"
+            )
+        elif role != "spec":
+            dropped.add(address)
+    if dropped:
+        terminal.say(
+            f"The earlier backup has keys of {', '.join(sorted(dropped))} that the new one lacks,"
+            f" so it is kept as {_copy(path)}. Delete that file if you do not need them."
+        )
+    return lost
+
+
+def _copy(path: Path) -> str:
+    """Copy a file to a new, private file beside it, and return that path. Raises Problem."""
+    try:
+        saved_at = time.localtime(path.stat().st_mtime)
+        prefix = time.strftime("bluetooth-backup-%Y%m%d-%H%M%S-", saved_at)
+        with path.open("rb") as source:
+            descriptor, name = tempfile.mkstemp(".json", prefix, path.resolve().parent)
+            with os.fdopen(descriptor, "wb") as copy:
+                shutil.copyfileobj(source, copy)
+                copy.flush()
+                os.fsync(descriptor)
+    except OSError as error:
+        message = f"{path} may contain the last copy of a key, and cannot be copied"
+        raise Problem(f"{message}: {error.strerror}. Choose another name.") from None
+    return name
 
 
 def _marked(secret: Object, peripheral: Object | None) -> Object:

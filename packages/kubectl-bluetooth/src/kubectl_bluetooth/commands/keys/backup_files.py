@@ -19,9 +19,14 @@ from ...cluster.stored_keys import FORMAT, Objects
 from ...model.objects import GROUP, is_address, name_of
 from ...model.text import readable
 from ...problem import USAGE, Problem
+from .unpaired import with_origin
 
 _LARGEST = 256 * 2**20  # bytes of one file
-_BASE64 = re.compile(r"(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?")
+_LARGEST_SECRET = 2**20  # bytes of data; MaxSecretSize in k8s.io/api/core/v1/types.go
+_DEEPEST = 100  # levels of nesting
+_TOO_DEEP = f"it is nested more than {_DEEPEST} levels deep"
+_BASE64 = re.compile(r"[A-Za-z0-9+/]*+={0,2}")
+_SPACE = re.compile(r"\s*")
 
 
 def read(kubectl: Kubectl, files: Sequence[str]) -> tuple[Objects, list[str]]:
@@ -44,7 +49,9 @@ def read(kubectl: Kubectl, files: Sequence[str]) -> tuple[Objects, list[str]]:
                     raise Problem(f"The backup has two versions of {item['kind']} {name}.", USAGE)
         except OSError as error:
             raise Problem(f"{file} cannot be read: {error.strerror}.", USAGE) from None
-        except (ValueError, LookupError, TypeError, AttributeError, RecursionError) as error:
+        except MemoryError:
+            raise Problem(f"{file} is too large for this computer's memory.", USAGE) from None
+        except (ValueError, LookupError, TypeError, AttributeError) as error:
             # The message of any other error could contain a key, so it is not shown.
             where = f": {error}" if isinstance(error, _DamagedError) else ""
             raise Problem(f"{file} is damaged, or is not a backup{where}.", USAGE) from None
@@ -88,13 +95,29 @@ def _documents(kubectl: Kubectl, text: str) -> Iterator[Any]:
                 raise
             line = re.search(r"yaml: (line \d+)", str(error))
             raise (_DamagedError(f"see its {line[1]}") if line else ValueError()) from None
-    while text:
+    decoder = json.JSONDecoder()
+    position = 0
+    while position < len(text):
         try:
-            document, end = json.JSONDecoder().raw_decode(text)
+            document, position = decoder.raw_decode(text, position)
         except json.JSONDecodeError as error:
             raise _DamagedError(f"see its line {error.lineno}") from None
+        except RecursionError:
+            raise _DamagedError(_TOO_DEEP) from None
+        _check_nesting(document)
         yield document
-        text = text[end:].lstrip()
+        if space := _SPACE.match(text, position):
+            position = space.end()
+
+
+def _check_nesting(value: Any, level: int = 1) -> None:
+    """Raise _DamagedError if a JSON value has more levels of lists and objects than the limit."""
+    if not isinstance(value, dict | list):
+        return
+    if level > _DEEPEST:
+        raise _DamagedError(_TOO_DEEP)
+    for member in value.values() if isinstance(value, dict) else value:
+        _check_nesting(member, level + 1)
 
 
 def _items(documents: Iterator[Any]) -> Iterator[Object]:
@@ -127,8 +150,11 @@ def _checked(item: Object) -> Object:
     Raises _DamagedError if the object is damaged, and Problem if a Secret is in the format of a
     later release.
     """
-    own = stored_keys.portable(item)
+    own = stored_keys.portable(with_origin(item))
     name = own["metadata"]["name"]
+    marks = (*own["metadata"]["labels"].values(), *own["metadata"]["annotations"].values())
+    if not all(isinstance(text, str) for text in marks):
+        raise _DamagedError(readable(f"see the labels and annotations of {own['kind']} {name}"))
     kind = own["kind"]
     if kind != "Secret":
         if not (is_address(name) and name == name_of(name) and isinstance(own["spec"], dict)):
@@ -138,6 +164,9 @@ def _checked(item: Object) -> Object:
         return {**own, "spec": own["spec"] | {"trusted": False}} if is_revoked else own
     if stored_keys.marks(own, "annotations").get(FORMAT, "2") not in ("1", "2"):
         raise Problem(f"Secret {name} is from a later release. Update the plugin.", USAGE)
-    if not (own["data"] and all(_BASE64.fullmatch(text) for text in own["data"].values())):
+    values = own["data"].values()
+    if not (values and all(len(text) % 4 == 0 and _BASE64.fullmatch(text) for text in values)):
         raise _DamagedError(f"see Secret {name}")
+    if sum(len(text.rstrip("=")) * 3 // 4 for text in values) > _LARGEST_SECRET:
+        raise _DamagedError(f"Secret {name} has more than 1 MiB, which is the limit of Kubernetes")
     return own

@@ -12,6 +12,9 @@ from ...terminal import Terminal
 from . import backup_files
 from .restore_plan import Restore
 from .target import Target
+from .unpaired import unpaired_devices
+
+_MOST_NOTES = 20  # about ignored objects
 
 
 def restore(
@@ -35,7 +38,8 @@ def restore(
     if unknown := ", ".join(sorted(replaced - set(map(stored_keys.address, backup.secrets)))):
         raise Problem(f"The backup has no key of {unknown}.", USAGE)
     target = Target.read(kubectl)
-    work = Restore(backup, target.objects, target.has_crds, replaced)
+    unpaired = unpaired_devices(backup, target.objects)
+    work = Restore(backup, target.objects, target.has_crds, replaced, unpaired=unpaired)
     plan = [*work.plan(), *_notes(work, others)]
     return target.write(terminal, plan, "Restore", dry_run=dry_run, yes=yes)
 
@@ -47,7 +51,10 @@ def _notes(work: Restore, others: Sequence[str]) -> list[str]:
     nodes need. They also say that a replaced identity key takes effect only after bluetoothd has
     restarted.
     """
-    notes = [f"Left out, because it is not part of a pairing: {other}." for other in others]
+    named = others[:_MOST_NOTES]
+    notes = [f"Left out, because it is not part of a pairing: {other}." for other in named]
+    if len(others) > len(named):
+        notes.append(f"Left out in all: {len(others)} objects.")
     secrets = work.backup.secrets
     names = {
         stored_keys.marks(secret, "labels").get(stored_keys.KEY, "") for secret in secrets.values()

@@ -21,6 +21,8 @@ from ...cluster.kubectl import Object
 from ...cluster.stored_keys import BLOCKED, Objects
 from ...model.text import readable
 from .key_comparison import has_same_key
+from .replacement import Replacement
+from .unpaired import SAVED_FROM
 
 _WHAT = {
     "bond": "the key of {}",
@@ -28,6 +30,9 @@ _WHAT = {
     "identity": "the identity key of radio {}",
     "spec": "the settings of {}",
 }
+# The fields of a Peripheral that a restore may always set. `trusted` has its own rule. Every other
+# field, such as useCable or sharedWithNode, decides who can send or read the device's input.
+_PREFERENCES = ("alias", "idleTimeoutSeconds", "inputKind", "trusted")
 
 
 @dataclass(frozen=True)
@@ -56,6 +61,8 @@ class Restore:
     replaced: Collection[str] = ()
     # The word that begins the description of a step that creates a key.
     verb: str = "Restore"
+    # The addresses of the devices that were unpaired after the backup. They return blocked.
+    unpaired: Collection[str] = ()
 
     def plan(self) -> list[Write | str]:
         """Return the writes that restore the backup to the cluster, in the order in which they run.
@@ -67,6 +74,11 @@ class Restore:
             *self._secrets("identity"),
             *(entry for kind in ("Peripheral", "Adapter") for entry in self._objects(kind)),
             *self._secrets("spec", "held", "bond"),
+            *(
+                f"{device} is restored as blocked, because it was removed after the backup. If you"
+                f" still have the device, run: kubectl bluetooth unblock {device}"
+                for device in sorted(self.unpaired)
+            ),
         ]
 
     def _objects(self, kind: str) -> Iterator[Write | str]:
@@ -79,8 +91,18 @@ class Restore:
         for name, original in sorted(saved.items()):
             item = original
             secret = self.cluster.secrets.get(f"bluetooth-bond-{name}")
-            if not is_radio and name not in present and stored_keys.is_blocked(None, secret):
-                item = {**item, "spec": item["spec"] | {"trusted": False}}
+            is_blocked = name not in present and stored_keys.is_blocked(None, secret)
+            is_blocked_since = is_blocked and not stored_keys.is_blocked(item, None)
+            if not is_radio and (is_blocked_since or name in self.unpaired):
+                spec = {field: value for field, value in item["spec"].items() if value is not True}
+                item = {**item, "spec": spec | {"trusted": False}}
+            if not is_radio and (kept := self._withheld(name)):
+                spec = {field: value for field, value in item["spec"].items() if field not in kept}
+                item = {**item, "spec": spec}
+                yield (
+                    f"{name} was changed after the backup, so it does not get {_listed(kept, '')}."
+                    f" To set that, run: kubectl edit peripheral {name}"
+                )
             waiting = _spec_secret(item)
             left = self.cluster.secrets.get(waiting["metadata"]["name"])
             if self.has_crds:
@@ -91,6 +113,31 @@ class Restore:
                 text = f"Leave the settings of {name} for the operator, which is not installed yet"
                 text += _listed(item["spec"], ": ")
                 yield Write(text, "patch" if left else "create", waiting)
+
+    def _withheld(self, device: str) -> Object:
+        """Return the saved fields that would give access which a user may have taken away since.
+
+        A Peripheral that the operator has created from the same key, and that nobody has edited,
+        has only the defaults. It gets all fields of the backup.
+        """
+        present = self.cluster.peripherals.get(device)
+        if present is None:
+            return {}
+        saved = self.backup.peripherals[device]
+        saved_key = self.backup.secrets.get(f"bluetooth-bond-{device}")
+        present_key = self.cluster.secrets.get(f"bluetooth-bond-{device}")
+        is_edited = present["metadata"].get("generation", 1) > 1
+        is_paired_again = saved_key and present_key and not has_same_key(saved_key, present_key)
+        was_trusted = not stored_keys.is_blocked(saved, None)
+        is_blocked_since = was_trusted and stored_keys.is_blocked(present, None)
+        if not (is_edited or is_paired_again or is_blocked_since):
+            return {}
+        spec = present.get("spec") or {}
+        return {
+            field: value
+            for field, value in saved["spec"].items()
+            if field not in _PREFERENCES and value and spec.get(field) != value
+        }
 
     def _secrets(self, *roles: str) -> Iterator[Write | str]:
         """Yield the steps and notes that restore the backup's Secrets of these `roles`, in order.
@@ -117,9 +164,11 @@ class Restore:
         if known is not None and "deletionTimestamp" in known["metadata"]:
             yield f"{address} is being unpaired. To restore it, run this command again afterwards."
             return
-        if role == "spec" and (known or address in self.cluster.adapters):
+        if role == "spec" and (known or address in (*self.cluster.adapters, *self.unpaired)):
             return
-        if role == "bond" and stored_keys.is_blocked(saved, secret):
+        if role in ("bond", "held") and address in self.unpaired:
+            secret = stored_keys.annotated(secret, {BLOCKED: "true"})
+        elif role == "bond" and stored_keys.is_blocked(saved, secret):
             secret = stored_keys.annotated(secret, {BLOCKED: "true"})
             if known is not None and saved is None and not stored_keys.is_blocked(known, None):
                 yield Write(f"Block {address}", "patch", _with_spec(known, {"trusted": False}))
@@ -134,38 +183,18 @@ class Restore:
             yield self._other_key(name, secret, present)
 
     def _other_key(self, name: str, secret: Object, present: Object) -> Write | str:
-        """Return the step that replaces a key with the different key of the backup, or a note.
-
-        A key works only with the radio that it was made with. So the note does not advise giving up
-        the key of a radio that is in use for the key of a radio that is gone.
-        """
+        """Return the step that replaces a key with the different key of the backup, or a note."""
         address = stored_keys.address(name)
         what = _WHAT[stored_keys.role(name)].format(address)
-        saved_radio = stored_keys.marks(secret, "labels").get(stored_keys.RADIO, "")
-        present_radio = stored_keys.marks(present, "labels").get(stored_keys.RADIO, "")
-        radios = ""
-        if saved_radio != present_radio:
-            radios = (
-                f" The cluster's key is for {self._radio(present_radio)}, and the backup's key is"
-                f" for {self._radio(saved_radio)}."
-            )
+        replacement = Replacement(present, secret, self.cluster.adapters)
+        radios = replacement.radios("the backup's key")
         if address in self.replaced:
             text = f"REPLACE {what}, which the cluster then loses.{radios}".removesuffix(".")
             return Write(text, "replace", secret, present)
         note = f"The cluster keeps its own version of {what}, which differs.{radios}"
-        if self._is_on_a_node(present_radio) and not self._is_on_a_node(saved_radio):
+        if replacement.strands_device:
             return f"{note} So the device would stop working with the backup's key."
         return f"{note} To use the version in the backup, add --replace {address}."
-
-    def _radio(self, name: str) -> str:
-        """Return the words for a radio in a note, which say so if no node has the radio."""
-        return f"radio {name}" if self._is_on_a_node(name) else f"radio {name}, which no node has"
-
-    def _is_on_a_node(self, radio: str) -> bool:
-        """Return whether the cluster's Adapter shows that the radio is plugged into a node."""
-        status = self.cluster.adapters.get(radio, {}).get("status", {})
-        reasons = {condition.get("reason") for condition in status.get("conditions", ())}
-        return bool(status.get("node")) and "AdapterRemoved" not in reasons
 
 
 def _object(saved: Object, present: Object | None) -> Iterator[Write | str]:
@@ -188,6 +217,9 @@ def _object(saved: Object, present: Object | None) -> Iterator[Write | str]:
     metadata = {}
     for part in ("labels", "annotations"):
         own = stored_keys.marks(present, part)
+        if stored_keys.marks(saved, part).get(SAVED_FROM, "") == present["metadata"].get("uid"):
+            # The Adapter from which the backup was saved is recognised without the annotation.
+            own[SAVED_FROM] = ""
         if new := {
             key: text for key, text in stored_keys.marks(saved, part).items() if key not in own
         }:

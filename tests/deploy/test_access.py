@@ -7,6 +7,8 @@ because the API server reports that only after it has checked permissions and po
 from __future__ import annotations
 
 import json
+import re
+import subprocess
 from collections.abc import Iterator
 
 import pytest
@@ -127,10 +129,10 @@ def users(
     client: ApiClient, operator: ApiClient, deployed: ControlPlane
 ) -> Iterator[dict[str, ApiClient]]:
     """A client for each kind of user, in a cluster with all objects of the table."""
+    deployed.kubectl("apply", "-f", str(SAMPLES / "access"))
+    deployed.kubectl("create", "namespace", "other")
     for namespace in ("play", "other"):
-        deployed.kubectl("create", "namespace", namespace)
         deployed.kubectl("wait", "--for=create", "serviceaccount/default", "-n", namespace)
-    deployed.kubectl("apply", "-n", "play", "-f", str(SAMPLES / "access"))
     # The CRDs are seconds old, so the quota would refuse each request. It has a test of its own.
     deployed.kubectl("delete", "-n", "play", QUOTA)
     for folder, body in OBJECTS.values():
@@ -139,8 +141,10 @@ def users(
     yield {TENANT: tenant, NODE: operator, HOLDER: client.as_account("play", "default")}
     for folder, body in OBJECTS.values():
         client.delete(f"{folder}/{body['metadata']['name']}")
-    deployed.kubectl("delete", "-n", "play", "--ignore-not-found", "-f", str(SAMPLES / "access"))
-    deployed.kubectl("delete", "namespace", "play", "other", "--wait=false")
+    # The namespace play stays, because test_apply.py needs it, and cannot use it while it ends.
+    deployed.kubectl("delete", "-n", "play", "roles,rolebindings,quota", "--all")
+    deployed.kubectl("delete", "clusterrolebinding", "bluetooth-players-viewer")
+    deployed.kubectl("delete", "namespace", "other", "--wait=false")
 
 
 def attempt(user: ApiClient, verb: str, name: str) -> str | None:
@@ -172,16 +176,50 @@ def test_who_may_do_what(
         assert all(error in str(text) for text in errors.values()), errors
 
 
+def sample_for(group, namespace):
+    """Return the sample for other names, as the command in its README makes it."""
+    script = re.search("sed '(.*)'", (SAMPLES / "access/README.md").read_text())[1]
+    script = script.replace("kids", group).replace("den", namespace)
+    return subprocess.check_output(["sed", script, SAMPLES / "access/access.yaml"], text=True)
+
+
+@pytest.mark.parametrize(
+    ("of_container", "of_pod", "is_allowed"),
+    [
+        ({}, {}, True),
+        ({"securityContext": {"privileged": True}}, {}, False),
+        ({}, {"volumes": [{"name": "input", "hostPath": {"path": "/dev/input"}}]}, False),
+    ],
+)
+def test_a_player_can_only_start_a_pod_without_privileges(users, of_container, of_pod, is_allowed):
+    spec = {"containers": [{"name": "game", "image": "game", **of_container}], **of_pod}
+    pod = manifest("v1", "Pod", "game", spec=spec)
+    error = users[TENANT].call("POST", f"/api/v1/namespaces/play/pods{DRY_RUN}", pod).error
+    assert error is None if is_allowed else "violates PodSecurity" in str(error)
+
+
+@pytest.mark.parametrize("namespace", ["play", "second"])
+def test_a_second_group_does_not_replace_the_first(users, deployed, namespace):
+    deployed.kubectl("apply", "-f", "-", stdin=sample_for("kids", namespace))
+    deployed.kubectl("delete", "-n", namespace, QUOTA)
+    for kind in ("rolebindings", "clusterrolebindings"):
+        bindings = deployed.kubectl.get(kind, "-A")["items"]
+        names = [subject["name"] for item in bindings for subject in item.get("subjects", ())]
+        assert names.count("players") == (2 if kind == "rolebindings" else 1)
+        assert "kids" in names
+    labels = deployed.kubectl.get("namespace", namespace)["metadata"]["labels"]
+    assert labels["pod-security.kubernetes.io/enforce"] == "baseline"
+
+
 @pytest.mark.ci
 @pytest.mark.timeout(300)
 def test_the_sample_limits_the_pairing_requests_of_a_namespace(client, deployed):
-    deployed.kubectl("create", "namespace", "crowded")
-    sample = ("-n", "crowded", "-f", str(SAMPLES / "access"))
+    sample = sample_for("crowd", "crowded")
 
     def counts_requests():
         """The controller of quotas looks for new CRDs every 30 seconds."""
         deployed.kubectl("delete", "-n", "crowded", "--ignore-not-found", QUOTA)
-        deployed.kubectl("apply", *sample)
+        deployed.kubectl("apply", "-f", "-", stdin=sample)
         deployed.kubectl("wait", "--for=jsonpath={.status.used}", "-n", "crowded", QUOTA)
         return "pairingrequests" in str(
             deployed.kubectl.get("-n", "crowded", QUOTA)["status"]["used"]

@@ -36,11 +36,19 @@ def test_a_generated_file_is_accepted_with_strict_validation(
     assert all(line.endswith("(server dry run)") for line in lines)
 
 
+@pytest.fixture(scope="module")
+def play(deployed: ControlPlane) -> None:
+    """The namespace of the sample access, which a dry run does not create."""
+    deployed.kubectl.apply(manifests.find(SAMPLES, "Namespace", "play"))
+
+
+@pytest.mark.usefixtures("play")
 def test_the_folder_of_all_samples_is_accepted(deployed: ControlPlane) -> None:
     lines = deployed.kubectl(*DRY_RUN, "-k", str(SAMPLES)).splitlines()
     assert len(lines) == len(list(manifests.objects(SAMPLES)))
 
 
+@pytest.mark.usefixtures("play")
 @pytest.mark.parametrize("sample", sorted(p for p in SAMPLES.iterdir() if p.is_dir()), ids=str)
 def test_the_folder_of_a_sample_is_accepted(deployed: ControlPlane, sample: Path) -> None:
     lines = deployed.kubectl(*DRY_RUN, "-f", str(sample)).splitlines()

@@ -1,8 +1,18 @@
-# Lets the group players pair controllers and use them in pods, all in the namespace of these objects.
+# Lets the group players pair controllers and use them in pods, all in the namespace play.
+# Each binding has the group in its name, so that a second group gets bindings of its own.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: play
+  labels:
+    # A privileged pod, or a pod with a hostPath volume, could read every key and device of its node.
+    pod-security.kubernetes.io/enforce: baseline
+---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: bluetooth-pairing
+  namespace: play
 rules:
   - apiGroups: [bluetooth.liken.sh]
     resources: [pairingrequests]
@@ -11,7 +21,8 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: bluetooth-pairing
+  name: bluetooth-players-pairing
+  namespace: play
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -26,6 +37,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: bluetooth-players-edit
+  namespace: play
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -40,6 +52,7 @@ apiVersion: v1
 kind: ResourceQuota
 metadata:
   name: bluetooth-objects
+  namespace: play
 spec:
   hard:
     count/pairingrequests.bluetooth.liken.sh: "100"
@@ -63,7 +76,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: bluetooth-adapter-viewer
+  name: bluetooth-players-viewer
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole

@@ -84,7 +84,7 @@ web:
   # the host of the Ingress is used.
   url: ""
   # The chart creates an Ingress for the page if you set `host`. `tlsSecret` names a Secret with a
-  # certificate, in the namespace bluetooth-web.
+  # certificate, in the namespace bluetooth-web. Without it, the Ingress controller uses its own.
   ingress:
     host: ""
     className: ""

@@ -95,7 +95,12 @@ web.household={.data.HOUSEHOLD}
 web.url={.data.URL}
 web.expose={.data.EXPOSE}
 ' >"$work/edits"
-    default="web.url=$(url_of_ingress)"
+    # Unless the user has chosen a URL, the Ingress's host is not an edit. Releases up to 0.6.0
+    # wrote it with http://, which must not become the user's choice.
+    default="web.url="
+    if [ -z "$(choice web.url)" ] && [ -n "$(choice web.ingress.host)" ]; then
+        default="web.url=https\{0,1\}://$(choice web.ingress.host)"
+    fi
     # The page also accepts spaces between the words of a list.
     sed -E 's/[ ,]+/,/g; s/=,/=/; s/,$//' "$work/edits" | sed "s|^$default\$|web.url=|; /^web.expose=\$/d" | while IFS='=' read -r key value; do
         # These values become part of the admission policy, so tell the user about each one that
@@ -109,8 +114,8 @@ web.expose={.data.EXPOSE}
 }
 
 url_of_ingress() {
-    host=$(choice web.ingress.host) secret=$(choice web.ingress.tlsSecret)
-    echo "${host:+http${secret:+s}://$host}"
+    host=$(choice web.ingress.host)
+    echo "${host:+https://$host}"
 }
 
 # Prints a list in which each Bluetooth address, in any spelling, is replaced by the name of its

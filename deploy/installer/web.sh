@@ -99,5 +99,11 @@ spec:
     http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: bluetooth-web, port: {name: http}}}}]}
 YAML
     [ -z "$class" ] || echo "  ingressClassName: \"$class\""
-    [ -z "$secret" ] || echo "  tls: [{hosts: [\"$host\"], secretName: \"$secret\"}]"
+    if [ -n "$secret" ]; then
+        echo "  tls: [{hosts: [\"$host\"], secretName: \"$secret\"}]"
+    elif [ -z "$(choice web.url)" ]; then
+        # The controller serves its own certificate. With web.url, a proxy in front of it may have
+        # the TLS.
+        echo "  tls: [{hosts: [\"$host\"]}]"
+    fi
 }

@@ -167,6 +167,17 @@ def test_radios_can_be_given_by_their_addresses(deployed):
     assert objects["ConfigMap", "bluetooth-web"]["data"]["RADIOS"] == names
 
 
+@pytest.mark.parametrize(
+    ("url", "tls"),
+    [("", [{"hosts": ["pads.home"]}]), ("http://pads.home", None), ("https://proxy.home", None)],
+)
+def test_an_ingress_without_a_secret_has_tls_unless_the_user_names_a_url(url, tls):
+    web = {"enabled": True, "url": url, "ingress": {"host": "pads.home"}}
+    objects = comparable(rendered({"web": web}))
+    assert objects["ConfigMap", "bluetooth-web"]["data"]["URL"] == (url or "https://pads.home")
+    assert objects["Ingress", "bluetooth-web"]["spec"].get("tls") == tls
+
+
 def test_the_values_of_the_page_arrive_and_restart_it(deployed):
     ingress = {"host": "pads.home", "className": "c", "tlsSecret": "s", "annotations": {"a": "b"}}
     web = {"enabled": True, "household": "den", "radios": ["*"], "allow": ["block", "unpair"]}

@@ -118,6 +118,24 @@ def test_a_list_with_spaces_in_the_pages_configmap_keeps_its_words(node):
 
 
 @pytest.mark.long("installer")
+def test_an_ingress_without_a_secret_has_tls_until_the_user_names_a_url(node):
+    def served():
+        ingress = node.kubectl.get("ingress", "bluetooth-web", WEB)
+        return page(node)["URL"], ingress["spec"].get("tls")
+
+    with_tls = ("https://pads.example", [{"hosts": ["pads.example"]}])
+    node.succeed("./install --with web --set web.ingress.host=pads.example")
+    assert served() == with_tls
+    of_release_0_6 = '{"data": {"URL": "http://pads.example"}}'
+    node.kubectl("patch", "configmap", "bluetooth-web", WEB, "-p", of_release_0_6)
+    node.succeed("./install")
+    assert served() == with_tls
+    for command in ("./install --set web.url=http://pads.example", "./install"):
+        node.succeed(command)
+        assert served() == ("http://pads.example", None)
+
+
+@pytest.mark.long("installer")
 def test_an_edit_of_the_pages_configmap_is_kept_until_an_option_changes_it(node):
     node.succeed("./install --with web --set web.ingress.host=old.example")
     before = page_pod(node)

@@ -21,7 +21,7 @@
 {{- fail "web.url is not valid. An example: --set web.url=https://pads.home.example" -}}
 {{- end -}}
 {{- if and $web.ingress.host (not $url) -}}
-{{- $url = printf "%s://%s" (ternary "http" "https" (empty $web.ingress.tlsSecret)) $web.ingress.host -}}
+{{- $url = printf "https://%s" $web.ingress.host -}}
 {{- end -}}
 {{- $expose := include "bluetooth.webExposure" . -}}
 {{- /* An address in any spelling becomes the name of its Adapter. */ -}}
@@ -85,6 +85,9 @@ spec:
   {{- end }}
   {{- if $web.ingress.tlsSecret }}
   tls: [{hosts: [{{ quote . }}], secretName: {{ quote $web.ingress.tlsSecret }}}]
+  {{- else if not $web.url }}
+  {{- /* The controller serves its own certificate. With web.url, a proxy in front of it may have the TLS. */}}
+  tls: [{hosts: [{{ quote . }}]}]
   {{- end }}
   rules:
     - host: {{ quote . }}

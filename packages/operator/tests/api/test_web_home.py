@@ -34,11 +34,16 @@ from .test_web import Phone, logins  # noqa: F401
 
 pytestmark = [pytest.mark.api, pytest.mark.long("web"), pytest.mark.timeout(900)]
 HOST, SECOND = "pads.home.test", Address("A0:AB:51:33:B7:13")
+VALUES = {
+    "https": ["--set=web.ingress.tlsSecret=tls"],
+    "https without a Secret": [],
+    "http": [f"--set=web.url=http://{HOST}"],
+}
 
 
-def from_the_chart(has_tls):
+def from_the_chart(variant):
     values = f"web.enabled=true,web.allow={{restart}},web.ingress.host={HOST}"
-    options = (f"--set={values}", *["--set=web.ingress.tlsSecret=tls"] * has_tls)
+    options = (f"--set={values}", *VALUES[variant])
     command = [conda.program("helm"), "template", CHART, "--kube-version=1.36.0", *options]
     found = yaml.safe_load_all(subprocess.check_output(command))
     return {(it["kind"], it["metadata"]["name"]): it for it in found if it}
@@ -78,7 +83,7 @@ def programs():
 async def home(request, system, api, kubectl, logins, tmp_path):  # noqa: F811
     from playwright.async_api import async_playwright
 
-    chart = from_the_chart(request.param == "https")
+    chart = from_the_chart(request.param)
     url, ingress = (
         chart["ConfigMap", "bluetooth-web"]["data"]["URL"],
         chart["Ingress", "bluetooth-web"],
@@ -130,6 +135,7 @@ async def status_behind(port):
         return 0
 
 
+@pytest.mark.parametrize("home", VALUES, indirect=True)
 async def test_a_phone_that_is_logged_in_stays_in(home):
     phone, link = await home.phone(), await home.invitation()
     await phone.page.goto(link.replace("https:", "http:"))

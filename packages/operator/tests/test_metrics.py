@@ -88,7 +88,7 @@ def test_a_scrape_returns_the_present_state(
 ) -> None:
     nodes = (
         build.mirror(events=100, losses=3),
-        build.mirror(build.remote_node, 8, events=20, error="another process has grabbed it"),
+        build.mirror(build.pad_node, 8, events=20, error="another process has grabbed it"),
     )
     world = build.world(
         device=build.pad(battery=Battery(percentage=15)),
@@ -96,6 +96,22 @@ def test_a_scrape_returns_the_present_state(
         prepared=(build.claim(nodes=nodes),),
     )
     assert scraped(observed(world), name) == expected
+
+
+@pytest.mark.parametrize("liken", [False, True])
+@pytest.mark.parametrize("can_type", [False, True])
+def test_only_input_of_a_device_that_cannot_type_changes_a_metric(build, tmp_path, liken, can_type):
+    def samples(count):
+        second = build.remote_node if can_type else build.pad_node
+        counters = {"events": count, "frames": count, "reads": count}
+        nodes = (build.mirror(**counters), build.mirror(second, 8, **counters))
+        world = build.world(device=build.pad(), relay=build.observed(*nodes))
+        metrics = Metrics(tmp_path, liken=liken)
+        metrics.observing(lambda: world)()
+        found = (sample for metric in metrics.registry.collect() for sample in metric.samples)
+        return [sample for sample in found if not sample.name.startswith("process_")]
+
+    assert (samples(0) == samples(48)) == can_type
 
 
 def test_peripherals_are_counted_by_condition(build: Any) -> None:

@@ -144,8 +144,16 @@ def _is_flapping(world: World, controller: Controller) -> bool:
     return link is not None and link.flapping
 
 
-def _events(world: World, controller: Controller) -> int:
-    return sum(node.events for node in world.relay_state(controller.address).nodes)
+def relayed_events(world: World, controller: Controller) -> int | None:
+    """Return the number of events that pods have received, or None if the device can type.
+
+    The metrics have no password, and a keyboard's counter would reveal the length and the rhythm of
+    what a person types. A remote counts as a keyboard, because people enter PINs with it.
+    """
+    nodes = world.relay_state(controller.address).nodes
+    if any(node.snapshot.can_type for node in nodes):
+        return None
+    return sum(node.events for node in nodes)
 
 
 def _losses(world: World, controller: Controller) -> int:
@@ -257,9 +265,9 @@ METRICS: tuple[tuple[str, str, tuple[str, ...], Callable[[World], Samples]], ...
     ),
     (
         "bluetooth_peripheral_events_relayed_total",
-        "Input events that were forwarded to pods",
+        "Input events that were forwarded to pods, except for keyboards and remotes",
         PERIPHERAL,
-        _per_controller(_events),
+        _per_controller(relayed_events),
     ),
     (
         "bluetooth_peripheral_event_losses_total",

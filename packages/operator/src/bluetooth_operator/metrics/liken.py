@@ -18,7 +18,7 @@ from ..kinds.liken_status import liken_reason
 from ..plan.controllers.battery import battery
 from ..plan.controllers.controller import controllers
 from ..world import World
-from .collector import Samples, family
+from .collector import Samples, family, relayed_events
 
 _PERIPHERAL = ("peripheral",)
 _SOURCE = ("source",)
@@ -89,14 +89,12 @@ class LikenCollector(Collector):
     def _samples(self, world: World) -> Iterable[tuple[str, Samples]]:
         served = {(controller.address.dashes,): controller for controller in controllers(world)}
         charges = ((key, battery(world, controller)) for key, controller in served.items())
+        events = ((key, relayed_events(world, controller)) for key, controller in served.items())
         answered = [] if self._answered is None else [(("bluez",), self._answered)]
 
         def of_served(counts: Counter[tuple[str, ...]]) -> Samples:
             # The counter is copied, because the metrics server runs in a thread of its own.
             return [(key, count) for key, count in dict(counts).items() if key[:1] in served]
-
-        def events(address: Address) -> int:
-            return sum(node.events for node in world.relay_state(address).nodes)
 
         samples: dict[str, Samples] = {
             "liken_build_info": [(("bluetooth-operator", __version__), 1)],
@@ -114,7 +112,7 @@ class LikenCollector(Collector):
                 (key, charge) for key, charge in charges if charge is not None
             ],
             "bluetooth_input_events_total": [
-                (key, events(controller.address)) for key, controller in served.items()
+                (key, count) for key, count in events if count is not None
             ],
             "bluetooth_disconnects_total": of_served(self._disconnects),
             "bluetooth_wake_presses_total": of_served(self._wakes),

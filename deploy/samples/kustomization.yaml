@@ -1,4 +1,5 @@
 # Lists all samples, to check them with one command: kubectl apply --dry-run=server -k deploy/samples
+# A dry run creates no namespace, so the namespace play of the sample access has to exist.
 # To use a sample, apply its folder.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
@@ -23,6 +24,7 @@ resources:
   - rooms/quota.yaml
   - speaker/claim.yaml
   - speaker/deviceclass.yaml
+  - speaker/networkpolicy.yaml
   - speaker/pod.yaml
   - speaker/service.yaml
   - two-players/claim.yaml

@@ -13,14 +13,15 @@ spec:
   containers:
     - name: player
       image: docker.io/library/busybox:1.37
-      # Prints the raw events of all input devices, 24 bytes each. tty disables the buffering.
-      tty: true
+      # Stands in for your program. It prints no events, because the controller may be a keyboard,
+      # and log collectors would keep what a person types.
       command:
         - sh
         - -c
         - |
-          for node in /dev/input/event*; do hexdump -v -C "$node" & done
-          wait
+          ls /dev/input/event*
+          trap exit TERM
+          sleep 2147483647 & wait
       securityContext:
         allowPrivilegeEscalation: false
         readOnlyRootFilesystem: true

@@ -205,3 +205,41 @@ async def test_the_agent_is_registered_again_after_the_bus_has_restarted(
         broker.start()
         await restart(fake_bluez, broker)
         await until(registrations, "a second registration", accept=lambda count: count == 2)
+
+
+def pairable(fake_bluez, path):
+    return fake_bluez.objects[path]["org.bluez.Adapter1"]["Pairable"]
+
+
+async def test_the_agent_leaves_each_adapter_as_pairable_as_it_was(client, fake_bluez, hci0):
+    opened = fake_bluez.add_adapter(STRANGER, 1, Pairable=True)
+    await client.until(lambda state: opened in state.adapters, 5)
+    async with client.pairing_agent() as registration:
+        await registration.until_ready(5)
+        assert (pairable(fake_bluez, hci0), pairable(fake_bluez, opened)) == (False, True)
+        assert not client.state.adapters[hci0].pairable
+
+
+async def test_an_adapter_that_is_plugged_in_later_is_not_left_pairable(client, fake_bluez):
+    async with client.pairing_agent() as registration:
+        await registration.until_ready(5)
+        path = fake_bluez.add_adapter(STRANGER, 1)
+        assert pairable(fake_bluez, path)
+        await until(lambda: not pairable(fake_bluez, path), "an adapter that is not pairable")
+
+
+async def test_an_adapter_is_not_left_pairable_if_the_kernel_confirms_that_late(
+    client, fake_bluez, hci0, monkeypatch
+):
+    """bluetoothd answers the agent's calls without waiting for the kernel."""
+    monkeypatch.setattr(fake_bluez, "_set_pairable", lambda _: None)
+    async with client.pairing_agent() as registration:
+        await until(
+            lambda: any(call.member == "RequestDefaultAgent" for call in fake_bluez.calls),
+            "the registration",
+        )
+        # The answer to a later call shows that bluetoothd has answered the agent's calls.
+        await registration.connection.set(hci0, "org.bluez.Adapter1", "Alias", "s", "den")
+        fake_bluez.change(hci0, "org.bluez.Adapter1", Pairable=True)
+        await registration.until_ready(5)
+        assert not pairable(fake_bluez, hci0)

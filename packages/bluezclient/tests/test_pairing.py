@@ -50,7 +50,6 @@ async def test_the_adapter_is_pairable_only_while_the_chosen_device_is_paired(
     fake_bluez.peers.append(replace(PEER))
     async with client.pairing_agent() as agent:
         await agent.until_ready(1)
-        await client.set_pairable(ADAPTER, False)
         async with client.pairing_window(ADAPTER, agent) as window:
             device = await window.pair(PAD)
     assert (device.address, device.bonded, device.trusted) == (PAD, True, True)
@@ -80,7 +79,6 @@ async def test_devices_without_a_bond_are_disconnected_before_the_adapter_is_pai
     fake_bluez.peers.append(replace(PEER))
     async with client.pairing_agent() as agent:
         await agent.until_ready(1)
-        await client.set_pairable(ADAPTER, False)
         async with client.pairing_window(ADAPTER, agent) as window:
             await window.pair(PAD)
     assert not client.state.require_device(unknown).connected
@@ -621,10 +619,11 @@ async def test_the_window_opens_again_after_bluetoothd_was_killed(
         broker.own(again, "org.bluez")
         fake_bluez.add_adapter(ADAPTER)
         assert (await window.pair(PAD)).bonded
-        assert [call.member for call in fake_bluez.calls if call.member != "Get"][:5] == [
+        assert [call.member for call in fake_bluez.calls if call.member != "Get"][:6] == [
             "GetManagedObjects",
             "RegisterAgent",
             "RequestDefaultAgent",
+            "Set",
             "SetDiscoveryFilter",
             "StartDiscovery",
         ]

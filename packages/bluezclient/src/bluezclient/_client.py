@@ -238,9 +238,9 @@ class Client(ReconnectingClient):
 
         The agent stays registered while the block runs, even if bluetoothd restarts. Register it
         before any device can connect, because the kernel copies the agent's capability into each
-        connection when the connection opens. When the first agent is registered, bluetoothd makes
-        all adapters pairable (BlueZ `src/adapter.c`, `adapter_set_io_capability`); use
-        `set_pairable` to change that.
+        connection when the connection opens. Once `until_ready` has returned, only the adapters
+        that were pairable before the registration are pairable. bluetoothd makes all adapters
+        pairable again when another program's agent becomes, or ceases to be, the default agent.
         """
         return agent_registration(self, Capability(capability))
 

@@ -128,6 +128,8 @@ class FakeBluez(FakeObjects):
             "Roles": ["central", "peripheral"],
         }
         self.announce(path, {ADAPTER: {**defaults, **properties}})
+        if self._default_agent is not None and "Pairable" not in properties:
+            self.change(path, ADAPTER, Pairable=True)  # src/adapter.c, adapter_register
         return path
 
     def add_device(self, adapter: str, address: Address, **properties: Any) -> str:
@@ -324,14 +326,14 @@ class FakeBluez(FakeObjects):
         return "", []
 
     def _make_default(self, sender: str) -> None:
-        self._default_agent = sender
-        self._set_pairable(True)
+        if self._default_agent != sender:  # src/agent.c, add_default_agent
+            self._default_agent = sender
+            self._set_pairable(True)
 
     def _remove_agent(self, sender: str) -> None:
         if self._agents.pop(sender, None) and self._default_agent == sender:
             self._default_agent = next(iter(self._agents), None)
-            if self._default_agent is None:
-                self._set_pairable(False)
+            self._set_pairable(self._default_agent is not None)
 
     def _set_pairable(self, on: bool) -> None:
         for path in self._adapters():

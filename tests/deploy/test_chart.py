@@ -329,6 +329,53 @@ def test_no_upgrade_changes_or_deletes_the_administrators_class(
         assert (found["metadata"]["uid"], found["spec"]["selectors"]) == (uid, OWN_SELECTORS), step
 
 
+def chart_of_the_class(folder, template=None):
+    """Copy the chart without its other objects. `template` replaces the template of the class."""
+    chart = shutil.copytree(CHART, folder)
+    for path in (chart / "templates").iterdir():
+        if path.name != "deviceclass.yaml":
+            path.unlink()
+    if template is not None:
+        (chart / "templates/deviceclass.yaml").write_text(template)
+    return chart
+
+
+@pytest.mark.parametrize("program", ["helm", "helm 3"])
+def test_a_rollback_works_and_keeps_the_class(empty_cluster, tmp_path, program):
+    kubectl = empty_cluster.kubectl
+    chart = chart_of_the_class(tmp_path / "chart")
+    # The chart of 0.6.0 has the class among the objects of the release.
+    stored = yaml.safe_load((CHART / "files/deviceclass.yaml").read_text())
+    stored["metadata"]["annotations"] = {"helm.sh/resource-policy": "keep"}
+    earlier = chart_of_the_class(tmp_path / "earlier", yaml.safe_dump(stored))
+
+    def run(*arguments):
+        helm(*arguments, f"--kubeconfig={empty_cluster.kubeconfig}", program=program)
+        found = kubectl.get("deviceclass", "bluetooth-input")
+        return found["metadata"]["uid"], found["spec"]
+
+    def edit():
+        patch = json.dumps({"spec": {"selectors": OWN_SELECTORS}})
+        kubectl("patch", "deviceclass/bluetooth-input", "--type=merge", f"--patch={patch}")
+
+    uid, spec = run("install", "new", chart)
+    assert spec == stored["spec"]
+    edit()
+    edited = {**spec, "selectors": OWN_SELECTORS}
+    assert run("upgrade", "new", chart) == (uid, edited)
+    assert run("rollback", "new") == (uid, edited)
+
+    kubectl("delete", "deviceclass", "bluetooth-input")
+    uid, spec = run("install", "old", earlier)
+    assert run("upgrade", "old", chart) == (uid, spec)
+    assert run("rollback", "old") == (uid, spec)
+    assert run("upgrade", "old", chart) == (uid, spec)
+    edit()
+    assert run("upgrade", "old", chart) == (uid, edited)
+    # Helm 3 has to keep the class in such a release, and so restores the earlier selectors.
+    assert run("rollback", "old") == (uid, edited if program == "helm" else spec)
+
+
 def test_no_step_in_the_life_of_a_release_deletes_a_key(empty_cluster):
     kubectl = empty_cluster.kubectl
     where = (f"--kubeconfig={empty_cluster.kubeconfig}", f"--namespace={NAMESPACE}")

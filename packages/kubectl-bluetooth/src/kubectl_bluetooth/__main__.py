@@ -15,6 +15,7 @@ from . import __version__
 from .arguments import parser
 from .arguments.workloads import parameters
 from .cluster.kubectl import Kubectl, KubectlError
+from .model.text import without_controls
 from .problem import FAILED, INTERRUPTED, OK, USAGE, Problem
 from .terminal import WAITING, Terminal, printed_commands
 
@@ -180,7 +181,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
 def _fail(message: str, status: int) -> int:
     """Print an error message to stderr, and return the given exit status."""
     if not sys.stderr.isatty():
-        print(message, file=sys.stderr)
+        print(without_controls(message), file=sys.stderr)
         return status
     # The carriage return lets the message overwrite the text of Terminal.wait().
     print(f"\r{' ' * len(WAITING)}\r", end="", file=sys.stderr)

@@ -94,6 +94,9 @@ def test_names_are_compared_without_typographic_quotation_marks(alias, typed):
         ("    kubectl get pods | kubectl apply -f -", "    sudo kubectl get pods | sudo kubectl apply -f -"),
         ('Run "kubectl bluetooth doctor".', 'Run "sudo kubectl bluetooth doctor".'),
         ("kubectl scale a && kubectl wait b", "sudo kubectl scale a && sudo kubectl wait b"),
+        ("kubectl bluetooth use a 'My kubectl get pad'", "sudo kubectl bluetooth use a 'My kubectl get pad'"),
+        ("""kubectl get 'Al'"'"'s kubectl get' && kubectl get b""", """sudo kubectl get 'Al'"'"'s kubectl get' && sudo kubectl get b"""),
+        ("For the pod's log, run kubectl logs in the pods' namespace.", "For the pod's log, run sudo kubectl logs in the pods' namespace."),
         *((text, text) for text in ("kubectl was not found.", "sudo kubectl get nodes")),
     ],
 )  # fmt: skip

@@ -87,3 +87,8 @@ def test_without_a_url_the_link_has_the_port_of_the_pages_node(
     assert (hashlib.sha256(b"a").hexdigest().upper() in "".join(said.split())) is (
         expose == "https"
     )
+
+
+def test_a_very_long_name_is_not_invited(terminal):
+    with pytest.raises(problem.Problem, match="more than 100 characters"):
+        logins.invite(cluster({"create": {}}), terminal, "x" * 101, "https://pads.home")

@@ -35,3 +35,9 @@ def test_an_error_in_a_pipe_stays_on_one_line(capsys, monkeypatch):
     monkeypatch.setenv("COLUMNS", "40")
     _fail(MESSAGE, 3)
     assert capsys.readouterr().err == f"{MESSAGE}\n"
+
+
+@pytest.mark.parametrize("show", [lambda text: _fail(text, 1), lambda text: Terminal().say(text)])
+def test_no_message_repeats_a_control_character(show, capsys):
+    show("No device is called Red\x1b[31m\x9b\u202e.\n    kubectl bluetooth list")
+    assert capsys.readouterr().err == "No device is called Red [31m .\n    kubectl bluetooth list\n"

@@ -13,9 +13,10 @@ from ..cluster.page_address import address, fingerprint, found
 from ..model import login_secret
 from ..model.login_secret import NAMESPACE
 from ..model.text import folded, readable
-from ..problem import OK, Problem
+from ..problem import OK, USAGE, Problem
 from ..terminal import NARROW, Terminal
 
+_LONGEST_NAME = 100  # characters
 # The installer and the Helm chart check the setting web.url by the same rule.
 _URL = re.compile(r"(?P<origin>https?://[^\s/#?@]+)(?P<path>/[^\s#?]*)?", re.IGNORECASE)
 
@@ -67,6 +68,8 @@ def invite(
     `name` is the person who is invited. If `url` is empty, the address of the page is read from the
     cluster. `link_only` leaves out the QR code. Returns the exit status.
     """
+    if len(name) > _LONGEST_NAME:
+        raise Problem(f"The name has more than {_LONGEST_NAME} characters. Shorten it.", USAGE)
     terminal.wait()
     kubectl = _in_own_namespace(kubectl)
     settings = {} if url else found(kubectl, "configmap", NAMESPACE).get("data", {})

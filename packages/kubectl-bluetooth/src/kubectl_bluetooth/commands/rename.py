@@ -11,6 +11,7 @@ from ..cluster.read_cluster import read_if_used
 from ..model.claims.selection import Selection
 from ..model.diagnosis.rename_warning import broken_by_rename
 from ..model.objects import PERIPHERALS
+from ..model.text import readable
 from ..problem import OK, UNFINISHED, Problem
 from ..terminal import Terminal
 
@@ -34,6 +35,7 @@ def rename(kubectl: Kubectl, terminal: Terminal, device: str, name: str, yes: bo
     if broken and terminal.interactive and not (yes or terminal.confirm("Rename it anyway?", "")):
         raise Problem("Nothing was changed.", UNFINISHED)
     kubectl.patch(PERIPHERALS, known.name, {"alias": name or None})
+    name = readable(name)  # as the operator publishes it
     terminal.say(
         f"{known.label} ({known.address}) has {f'the name {name}' if name else 'its own name'} now."
     )

@@ -12,6 +12,7 @@ import unicodedata
 # Zero-width joiners are kept, because emoji and Persian need them.
 _REMOVED = re.compile("[\u202a-\u202e\u2066-\u2069\ud800-\udfff]")
 _SPACES = re.compile("[\x00-\x20\x7f-\x9f\u2028\u2029]+")
+_CONTROLS = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028\u2029]")
 # Phones replace straight quotation marks with typographic ones while the user types.
 _QUOTES = str.maketrans(
     dict.fromkeys("\u2018\u2019\u201a\u201b\u2032\u02bc\u00b4`", "'")
@@ -22,6 +23,11 @@ _QUOTES = str.maketrans(
 def folded(name: str) -> str:
     """Normalise a name so that comparisons ignore case, spacing and the style of quotes."""
     return " ".join(unicodedata.normalize("NFKC", name.translate(_QUOTES)).casefold().split())
+
+
+def without_controls(message: str) -> str:
+    """Return a message without control characters, but with its line breaks and indentation."""
+    return _CONTROLS.sub(" ", _REMOVED.sub("", message))
 
 
 def readable(text: str) -> str:

@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from typing import TYPE_CHECKING
 
+from ..model.text import without_controls
 from ..problem import UNFINISHED, Problem
 from .keyboard import Keyboard
 
@@ -95,7 +96,7 @@ class Terminal:
         if not isinstance(content, str):
             console.print(content, style=style or None)
             return
-        for line in content.split("\n"):
+        for line in without_controls(content).split("\n"):
             # A command must stay on one line, or it could not be copied. The terminal wraps it.
             is_command = line.startswith(("kubectl ", "    "))
             console.print(self.runnable(line), style=style or None, soft_wrap=is_command)
@@ -130,7 +131,7 @@ class Terminal:
         The question goes to stderr, because stdout can be a file.
         """
         self.ready()
-        print(question, end=" ", file=sys.stderr, flush=True)
+        print(without_controls(question), end=" ", file=sys.stderr, flush=True)
         return sys.stdin.readline().strip()
 
     def show(self, content: RenderableType) -> None:

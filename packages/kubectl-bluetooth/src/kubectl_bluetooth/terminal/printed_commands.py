@@ -13,6 +13,10 @@ _VERBS = (
 # Matches the start of a kubectl command. A verb has to follow, because sentences such as "kubectl
 # was not found" also contain the name of the program.
 _COMMAND = re.compile(rf'(?<![^\s"])(?<!sudo )kubectl( bluetooth(?= [a-z])|(?= (?:{_VERBS})\b))')
+# Matches an argument that shlex.quote has quoted, such as the name 'My kubectl get pad'. An
+# apostrophe in a sentence follows a letter, and so does not match.
+_QUOTED = re.compile(r"""(?<=[ =])'[^'\n]*'(?:"'"'[^'\n]*')*(?!\w)""")
+_QUOTED_OR_COMMAND = re.compile(f"{_QUOTED.pattern}|{_COMMAND.pattern}")
 
 
 def typed_kubectl(sudo_command: str) -> str:
@@ -36,4 +40,9 @@ def runnable(text: str, place: Sequence[str] = (), program: str = "kubectl") -> 
     options.
     """
     options = "".join(f" {shlex.quote(option)}" for option in place)
-    return _COMMAND.sub(lambda found: program + found[1] + options, text)
+
+    def rewritten(found: re.Match[str]) -> str:
+        is_quoted = found[1] is None
+        return found[0] if is_quoted else program + found[1] + options
+
+    return _QUOTED_OR_COMMAND.sub(rewritten, text)

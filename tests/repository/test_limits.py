@@ -7,6 +7,8 @@ import subprocess
 import sys
 
 import pytest
+from draplugin.api import _yaml
+from draplugin.api._files import read_documents
 
 CLASS = "apiVersion: resource.k8s.io/v1\nkind: DeviceClass\nmetadata: {name: x}\n"
 
@@ -80,6 +82,43 @@ def test_restore_refuses_a_secret_of_100_mebibytes(tmp_path):
     )
     (tmp_path / "file").unlink()
     assert (status, "has more than 1 MiB" in output) == (2, True)
+
+
+@pytest.mark.parametrize(
+    "member", ["tokenFile", "certificate-authority", "client-certificate", "client-key"]
+)
+def test_a_large_file_that_a_kubeconfig_names_is_refused(member, tmp_path):
+    with (tmp_path / "large").open("w") as file:
+        file.truncate(2**31)
+    cluster = {"server": "https://127.0.0.1:1"}
+    user = {}
+    if member.startswith("client"):
+        (tmp_path / "small").write_text("a")
+        user = {"client-certificate": "small", "client-key": "small"}
+    (cluster if member == "certificate-authority" else user)[member] = "large"
+    config = {
+        "current-context": "a",
+        "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],
+        "clusters": [{"name": "a", "cluster": cluster}],
+        "users": [{"name": "a", "user": user}],
+    }
+    (tmp_path / "config").write_text(json.dumps(config))
+    status, output = run("draplugin", "explain", "pod", "p", "--kubeconfig", tmp_path / "config")
+    assert status in (1, 2)
+    assert "large has more than 4 MiB" in output
+
+
+def test_a_file_with_millions_of_empty_objects_is_refused(tmp_path):
+    (tmp_path / "file").write_text('{"a": [' + "{}," * 10_000_000 + "1]}")
+    status, output = run("draplugin", "lint", tmp_path / "file")
+    assert status in (1, 2)
+    assert "more than 3,000,000 keys and values" in output
+
+
+def test_a_yaml_document_with_too_many_values_is_refused(monkeypatch):
+    monkeypatch.setattr(_yaml, "MAX_VALUES", 100)  # the real limit takes several seconds
+    (document,) = read_documents("a: [" + "{}," * 100 + "1]")
+    assert document.problem == _yaml.TOO_MANY
 
 
 FILES = {

@@ -11,17 +11,20 @@ import math
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from itertools import islice
 from typing import Any
 
 from . import _yaml
 from ._codec import json_type
 from ._text import FileError
-from ._yaml import MAX_DEPTH, Parsed, YamlError
+from ._yaml import MAX_DEPTH, MAX_VALUES, Parsed, YamlError
 
 _SEPARATOR = re.compile(r"^---(.*)\n?", re.MULTILINE)
 _SPACE = re.compile(r"[ \t\r\n]*")
 _LINE_END = re.compile(r"[ \t\r]*\n")
 _SURROGATE = re.compile("[\ud800-\udfff]")
+# The start of a key or a value in JSON: a string, an object, an array, a number or a word.
+_JSON_VALUE = re.compile(r'"(?:[^"\\]++|\\.)*+"?|[{[]|[^\s,:"{}[\]]++')
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,6 +72,9 @@ def _values(text: str) -> Iterator[tuple[int, Parsed | YamlError]]:
     position = 0
     line = 1
     count = 0
+    if _has_too_many_values(text):
+        yield line, YamlError(_yaml.TOO_MANY, 0)
+        return
     while text.startswith("{", start := _skip_space(text, position)):
         line += text.count("\n", position, start)
         position = start
@@ -91,6 +97,13 @@ def _values(text: str) -> Iterator[tuple[int, Parsed | YamlError]]:
         position = rest.end()
         line = line + 1
     yield from _yaml_values(text[position:], line)
+
+
+def _has_too_many_values(text: str) -> bool:
+    """Return whether a text begins like JSON, and has more than MAX_VALUES keys and values."""
+    if len(text) <= MAX_VALUES or not text.startswith("{", _skip_space(text, 0)):
+        return False
+    return any(islice(_JSON_VALUE.finditer(text), MAX_VALUES, None))
 
 
 def _skip_space(text: str, position: int) -> int:

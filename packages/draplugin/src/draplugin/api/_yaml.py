@@ -21,6 +21,9 @@ MAX_DEPTH = 100
 TOO_DEEP = f"it is nested more than {MAX_DEPTH} levels deep"
 #: The maximum number of values to which the aliases of one document may expand.
 MAX_ALIASED = 100_000
+# The size of a file does not limit the memory enough, because "{}" takes 64 bytes in Python.
+MAX_VALUES = 3_000_000
+TOO_MANY = f"it has more than {MAX_VALUES:,} keys and values"
 JOINED = "there is a byte order mark inside the file; save the joined files as UTF-8 without BOM"
 _PARSER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 # The byte order mark.
@@ -156,6 +159,8 @@ class _Builder:
         deepest = self._deepest
         self._deepest = depth
         self._count += 1
+        if self._count > MAX_VALUES:
+            raise YamlError(TOO_MANY, event.start_mark.line)
         self._check_depth(event)
         if isinstance(event, yaml.ScalarEvent):
             value = _scalar(event)

@@ -26,6 +26,8 @@ from ._exec_plugin import Issued
 from ._serviceaccount import tls_context
 from ._transport import Endpoint
 
+# The limit for a token, a key or certificates. All public authorities together take 200 KiB.
+_MAX_FILE_BYTES = 4 * 2**20
 _TOKEN_FILE_PERIOD = 60.0  # seconds, as in client-go's NewCachedFileTokenSource
 _CONFLICTS = (
     *(
@@ -140,7 +142,7 @@ async def _credentials(context: Context) -> Issued:
 def _token_of_file(user: Section) -> str:
     """Return the token in the user's `tokenFile`, or `token` if the file is empty or unreadable."""
     try:
-        token = Path(user["tokenFile"]).read_text().strip()
+        token = _read(user["tokenFile"]).decode().strip()
     except OSError:
         if "token" not in user:
             raise
@@ -227,7 +229,17 @@ def _impersonation(user: Section) -> Iterator[tuple[str, str]]:
 def _content(section: Section, name: str) -> bytes:
     if f"{name}-data" in section:
         return base64.b64decode(re.sub("[\r\n]", "", section[f"{name}-data"]), validate=True)
-    return Path(section[name]).read_bytes() if name in section else b""
+    return _read(section[name]) if name in section else b""
+
+
+def _read(path: str) -> bytes:
+    """Return the content of a file that the kubeconfig names. Raises OSError or NotConfigured."""
+    with Path(path).open("rb") as file:
+        data = file.read(_MAX_FILE_BYTES + 1)
+    if len(data) > _MAX_FILE_BYTES:
+        size = f"{_MAX_FILE_BYTES >> 20} MiB"
+        raise NotConfigured(f"the kubeconfig cannot be used: {path} has more than {size}")
+    return data
 
 
 def _tls(cluster: Section, pair: bytes) -> ssl.SSLContext:

@@ -15,6 +15,7 @@ import logging
 import os
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from contextlib import asynccontextmanager
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -24,6 +25,7 @@ from draplugin.api._models import Readable, plain
 from draplugin.api._versions import GROUP, Object
 
 from ._errors import AlreadyExists, ApiError, NotConfigured, NotFound, Unavailable
+from ._lists import parse_list
 from ._resources import (
     DEVICECLASSES,
     EVENTS,
@@ -174,7 +176,7 @@ class Api:
     ) -> tuple[Objects, str]:
         """Return the objects that match the selectors in `query`, and the version for a watch.
 
-        `keep` converts each object before the next page is read, which can save memory.
+        `keep` converts each object before the next object is parsed, which can save memory.
         `page_size` is the largest number of objects in one page, by default `PAGE_SIZE`.
         """
         items: Objects = []
@@ -182,11 +184,8 @@ class Api:
         token = ""
         while True:
             page_query = [*query, ("continue", token)] if token else query
-            page = await self._call("GET", resource, namespace, query=page_query)
-            # The items of a list have no kind and apiVersion.
-            served = await self._resolve(resource)
-            kind = {"apiVersion": served.api_version, "kind": served.kind}
-            items += [keep(_received(served, {**kind, **item})) for item in page.get("items") or ()]
+            page = await self._call("GET", resource, namespace, query=page_query, keep=keep)
+            items += page.get("items") or ()
             metadata = page.get("metadata") or {}
             token = metadata.get("continue") or ""
             if not token:
@@ -364,6 +363,7 @@ class Api:
         query: Query = (),
         body: Any = None,
         content_type: str = "application/json",
+        keep: Callable[[Object], Object] | None = None,
     ) -> Object:
         async def send(version: Resource) -> Object:
             is_converted = _is_dra(version) and isinstance(body, dict)
@@ -375,8 +375,9 @@ class Api:
                 body=sent,
                 content_type=content_type,
                 timeout=self.timeout,
+                parse=partial(_page, version, keep) if keep else json.loads,
             )
-            return _received(version, received)
+            return received if keep else _received(version, received)
 
         resolved = await self._resolve(resource)
         try:
@@ -501,13 +502,15 @@ def _is_dra(resource: Resource) -> bool:
     return resource.group == GROUP
 
 
-def _received(resource: Resource, obj: Object) -> Object:
-    """Remove the managedFields, and convert objects of resource.k8s.io to v1.
+def _page(resource: Resource, keep: Callable[[Object], Object], data: bytes) -> Object:
+    """Parse one page of a list, and reduce each item with `keep` before the next is parsed."""
+    # The items of a list have no kind and apiVersion.
+    kind = {"apiVersion": resource.api_version, "kind": resource.kind}
+    return parse_list(data, lambda item: keep(_received(resource, {**kind, **item})))
 
-    The items of a list are converted one by one, once they have their kind.
-    """
-    if str(obj.get("kind")).endswith("List") and "items" in obj:
-        return obj
+
+def _received(resource: Resource, obj: Object) -> Object:
+    """Remove the managedFields, and convert objects of resource.k8s.io to v1."""
     metadata = obj.get("metadata")
     if isinstance(metadata, dict):
         metadata.pop("managedFields", None)

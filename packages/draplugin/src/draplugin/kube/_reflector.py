@@ -87,7 +87,7 @@ class Reflector(BackgroundTask):
 
     `keep` converts each object before it is stored in `items`. Its result must keep the name,
     namespace, UID and resource version in the metadata. `page_size` limits how many objects are in
-    memory before that conversion. Set it low if users can write large objects of this resource.
+    memory as unparsed text. Set it low if users can write large objects of this resource.
     """
 
     def __init__(

@@ -10,7 +10,7 @@ import copy
 import json
 import re
 import ssl
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field, replace
 from types import MappingProxyType
@@ -109,6 +109,7 @@ class Transport:
         body: Any = None,
         content_type: str = _JSON,
         timeout: float = 30.0,
+        parse: Callable[[bytes], Any] = json.loads,
     ) -> Any:
         """Send a request and return the JSON of a 2xx response, or raise an ApiError."""
         options: dict[str, Any] = {
@@ -120,7 +121,7 @@ class Transport:
         try:
             response = await self._send(self._session, method, path, **options)
             async with response:
-                return json.loads(await _body(response) or b"{}")
+                return parse(await _body(response) or b"{}")
         except (aiohttp.ClientError, OSError, json.JSONDecodeError, UnicodeDecodeError) as error:
             raise _unavailable(method, path, error) from error
 

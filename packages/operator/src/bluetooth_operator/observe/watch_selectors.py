@@ -22,8 +22,8 @@ from ..kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 
 Value = Adapter | Peripheral | PairingRequest | StoredBond
 
-# Tenants write PairingRequests and ResourceClaims, and each can be larger than a megabyte. A whole
-# page is in memory before its objects are reduced, so these kinds are listed in small pages.
+# Tenants write PairingRequests and ResourceClaims, and each can be larger than a megabyte. The text
+# of a whole page is in memory while it is parsed, so these kinds are listed in small pages.
 TENANT_PAGE_SIZE = 10
 
 

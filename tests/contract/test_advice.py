@@ -80,7 +80,6 @@ async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
         "diagnosis",
         "forecast",
         "selector_mismatch",
-        "leftover_device_files",
     )
     for command in sorted(suggested_commands(values, without), key=disturbs):
         plain = command.removeprefix("sudo ")

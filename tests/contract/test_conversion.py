@@ -103,27 +103,26 @@ async def test_a_privileged_deployment_is_converted_and_undo_restores_its_mounts
     assert await pod_spec(game) == before
 
 
-async def test_doctor_finds_the_files_that_a_writable_mount_has_left_on_the_node(
-    game, gamepad, plugin, tmp_path
-):
+async def test_a_writable_mount_leaves_no_device_files_on_the_node(game, gamepad, plugin, tmp_path):
     """The manifest brings the mount back after the conversion."""
     await deploy_the_old_way(game, gamepad, read_only=False)
     await game.plugin("use", "game", "--remove-mounts")
     await game.has_one_pod("Running")
     await deploy_the_old_way(game, gamepad, read_only=False)
-    assert LEFTOVERS.exists()
+    listing = python("print(*glob.glob('/dev/input/by-request/*/*'))")
+    assert "/joystick" in await game.kubectl("exec", "deployment/game", "--", *listing)
+    assert list(LEFTOVERS.iterdir()) == []
 
     (mount,) = await doctor(plugin, tmp_path, "mounts /dev/input, so")
     await game.plugin(*shlex.split(mount["command"])[2:])
-    (files,) = await doctor(plugin, tmp_path, "has left device files")
-    await run_as_printed(game, files["command"])
-    assert not LEFTOVERS.exists()
     await game.has_one_pod("Running")
     (privileged,) = await doctor(plugin, tmp_path, "can still read every device")
     await run_as_printed(game, privileged["command"])
     await reads(game, gamepad)
-    assert not LEFTOVERS.exists()
     await gamepad.press()
+    opening = python("print(len([open(path) for path in glob.glob('/dev/input/by-request/*/*')]))")
+    assert int(await game.kubectl("exec", "deployment/game", "--", *opening)) > 0
+    LEFTOVERS.rmdir()
 
 
 @pytest.mark.parametrize(

@@ -30,10 +30,6 @@ def test_no_text_says_so(package):
     assert [text for path in paths for text in texts(path) if ADVICE.search(text)] == []
 
 
-def test_no_suggested_command_deletes_or_unpairs_except_for_stray_device_files():
-    """That folder has only what a container runtime has made for a pod, and never a key."""
+def test_no_suggested_command_deletes_or_unpairs():
     harmful = "(?<!--for=)delete|unpair|rm "
-    commands = suggested_commands({"' '.join(place)": "RELAY"})
-    assert [line for line in commands if re.search(harmful, line)] == [
-        "kubectl exec RELAY -- rm -r /dev/input/by-request"
-    ]
+    assert [line for line in suggested_commands({}) if re.search(harmful, line)] == []

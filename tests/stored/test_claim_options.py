@@ -71,7 +71,8 @@ def test_the_cdi_file_has_the_nodes_and_the_entries_for_udev(stored) -> None:
         "/dev/input/js2": 2,
         "/dev/input/by-request/pad/joystick": 73,
     }
-    entries = {mount.container_path: stored.folder / mount.host_path for mount in device.mounts}
+    files = (mount for mount in device.mounts if mount.type != "tmpfs")
+    entries = {mount.container_path: stored.folder / mount.host_path for mount in files}
     assert list(entries) == ["/run/udev/data/c13:73", "/run/udev/data/c13:2"]
     assert all("E:ID_INPUT_JOYSTICK=1\n" in entry.read_text() for entry in entries.values())
 

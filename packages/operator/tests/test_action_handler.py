@@ -320,6 +320,7 @@ async def test_the_entries_names_and_joystick_of_a_claim_follow_its_new_nodes(
     assert [mount.container_path.rpartition("/")[2] for mount in device.mounts] == [
         "c13:73",
         "c13:3",
+        "by-request",
     ]
     (updated,) = prepared_controllers(store.prepared())
     assert ([node.minor for node in updated.joysticks], updated.folder) == ([0, 3], "pad")

@@ -47,7 +47,8 @@ def mode(mount):
 
 
 def entries(device):
-    return {mount.container_path: Path(mount.host_path).read_text() for mount in device.mounts}
+    files = (mount for mount in device.mounts if mount.type != "tmpfs")
+    return {mount.container_path: Path(mount.host_path).read_text() for mount in files}
 
 
 async def test_without_it_the_cdi_file_has_event_nodes_and_nothing_else(prepare, tmp_path):
@@ -171,3 +172,10 @@ def test_two_requests_with_the_same_folder_are_refused():
     asking = several("pad", "pad", "pad-1")
     with pytest.raises(Refused, match="requests pad-1 and pad would both have the name pad-1"):
         folder_of(asking, asking.allocations[2])
+
+
+async def test_the_fixed_names_are_on_a_file_system_of_the_container(prepare):
+    """Otherwise a writable mount of /dev/input leaves them on the node, with the mode 0666."""
+    (mount,) = (await prepare("names")).mounts
+    assert (mount.container_path, mount.type) == ("/dev/input/by-request", "tmpfs")
+    assert not {"bind", "nodev", "ro"} & set(mount.options)

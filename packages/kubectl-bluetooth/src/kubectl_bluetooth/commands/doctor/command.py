@@ -18,7 +18,7 @@ from ...model.operator_release import too_old
 from ...problem import OK, UNFINISHED
 from ...terminal import Terminal
 from ...terminal.output import write
-from . import devices, host_bus, leftover_device_files
+from . import devices, host_bus
 from .cluster import checks, kubernetes, run_check, who_may_read_keys
 from .keys_in_other_namespaces import find_keys_elsewhere
 from .nodes import on_node, running_operators
@@ -54,7 +54,6 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str, *, shows_all: bool
         peripherals = _peripherals(kubectl)
         of_household = [*devices.findings(peripherals, served), *_workloads(kubectl, pods or [])]
         findings += of_household
-        findings += leftover_device_files.findings(kubectl.without_namespace())
         findings += of_the_page(kubectl.without_namespace())
         for found in pool.map(lambda pod: on_node(kubectl, pod), pods or ()):
             findings += found

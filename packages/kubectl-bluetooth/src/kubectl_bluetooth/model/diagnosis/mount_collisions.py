@@ -2,9 +2,8 @@
 
 The container runtime creates a claim's device files after it has made the mounts, and keeps a file
 that already exists (runc, libcontainer/rootfs_linux.go). So with a read-only mount of /dev/input
-the container cannot start. With a writable mount the files end up on the node with the mode 0666,
-and the next pod opens the device numbers of its predecessor. With a mount of /dev, runc creates no
-device files.
+the container cannot start. With a writable mount the container gets the node's files eventN and
+jsN, which only root may open. With a mount of /dev, runc creates no device files.
 """
 
 from __future__ import annotations

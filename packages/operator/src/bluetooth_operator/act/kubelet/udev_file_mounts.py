@@ -16,10 +16,14 @@ from tempfile import NamedTemporaryFile
 from draplugin import Mount, Prepared
 
 from ... import names
-from ...claims.delivery import Delivery
+from ...claims.delivery import BY_REQUEST, Delivery
 from ...claims.user_namespace import for_user_namespace
 
 _READ_ONLY = ("ro", "nosuid", "nodev", "noexec", "bind")
+# The runtime creates device files after it has made the mounts (runc, prepareRootfs). If the
+# container mounts the node's /dev/input, this file system keeps the files of BY_REQUEST off the
+# node, where every user could open them. CDI makes only one of several mounts with the same path.
+_PRIVATE_FOLDER = Mount("tmpfs", BY_REQUEST, ("nosuid", "noexec", "mode=755", "size=64k"), "tmpfs")
 
 
 def deliver(device: Prepared, delivery: Delivery, cdi: Path) -> Prepared:
@@ -37,7 +41,11 @@ def deliver(device: Prepared, delivery: Delivery, cdi: Path) -> Prepared:
         for number, text in delivery.entries.items()
     )
     device = replace(device, device_nodes=delivery.device_nodes, mounts=mounts)
-    return for_user_namespace(device) if delivery.is_mounted else device
+    if delivery.is_mounted:
+        return for_user_namespace(device)
+    if any(node.path.startswith(BY_REQUEST) for node in device.device_nodes):
+        return replace(device, mounts=(*mounts, _PRIVATE_FOLDER))
+    return device
 
 
 def _file_with(text: str, folder: Path) -> Path:

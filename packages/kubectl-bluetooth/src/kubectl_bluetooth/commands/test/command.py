@@ -21,6 +21,7 @@ from ...model.claims.single_claim import NO_INPUT
 from ...model.cluster import Cluster, Workload, key_of
 from ...model.objects import GROUP, PERIPHERALS, Peripheral
 from ...model.text import readable
+from ...model.volumes import volume_loss
 from ...problem import OK, UNFINISHED, Problem
 from ...terminal import Terminal
 from . import pod
@@ -117,7 +118,12 @@ def _how_to_stop(kubectl: Kubectl, device: Peripheral) -> Iterator[str]:
         with suppress(KubectlError):  # the user may not see that namespace
             workload = Workload.of(place.get("pod", name))
             if workload.use:
-                replicas = place.get(workload.kind, workload.name)["spec"]["replicas"]
+                stored = place.get(workload.kind, workload.name)
+                replicas = stored["spec"]["replicas"]
+                if loss := volume_loss(Cluster(workloads={workload: stored}), [workload]):
+                    yield loss.text
+                    yield f"    {loss.command}"
+                    return
                 yield f"    kubectl scale {workload.arguments} --replicas=0"
                 yield "After the test, start it again:"
                 yield f"    kubectl scale {workload.arguments} --replicas={replicas}"

@@ -106,11 +106,49 @@ async def test_with_hidraw_a_gamepad_shows_its_motion_sensors_and_its_touchpad(
         assert "hidraw:     passed" in report
 
 
-async def test_ctrl_c_reports_a_remote_so_far_and_deletes_the_pod(remote, plugin, client):
+async def log_of_the_test(client, node, namespace):
+    (pod,) = await client.list(PODS, namespace)
+    return await asyncio.to_thread(node.kubectl, "logs", "-n", namespace, pod["metadata"]["name"])
+
+
+async def test_a_user_who_may_only_read_logs_tests_a_remote_with_hidden_keys(
+    remote, plugin, client, node_in_guest
+):
+    place = ("-n", remote.namespace)
+    viewer = f"viewer-{remote.namespace}"
+    for rights in (
+        ("role", "tester", "--verb=*", "--resource=pods,pods/log,resourceclaims", *place),
+        ("rolebinding", "tester", "--role=tester", "--user=tester", *place),
+        (
+            "clusterrole",
+            viewer,
+            "--verb=get,list,watch",
+            "--resource=peripherals,deviceclasses,pods",
+        ),
+        ("clusterrolebinding", viewer, f"--clusterrole={viewer}", "--user=tester"),
+    ):
+        node_in_guest.kubectl("create", *rights)
+    with plugin.start("test", remote.address, "--as=tester", *place) as terminal:
+        await expect(terminal, "starts another pod.*Press each button")
+        await remote.controller.tap(remote.model.button)
+        await expect(terminal, "Buttons: KEY_HIDDEN")
+        log = await log_of_the_test(client, node_in_guest, remote.namespace)
+        terminal.press("\n")
+        await expect(terminal, "Switch the controller off")
+        terminal.press("s")
+        await succeed(terminal)
+    assert "KEY_HIDDEN" in log
+    assert remote.model.button not in log
+
+
+async def test_ctrl_c_reports_a_remote_so_far_and_deletes_the_pod(
+    remote, plugin, client, node_in_guest
+):
     with plugin.start("test", remote.address, "-n", remote.namespace) as terminal:
         await expect(terminal, "Press each button")
         await remote.controller.tap(remote.model.button)
         await expect(terminal, remote.model.button)
+        assert await log_of_the_test(client, node_in_guest, remote.namespace) == ""
         terminal.press("\n")
         await expect(terminal, "Switch the controller off")
         terminal.press("\x03")

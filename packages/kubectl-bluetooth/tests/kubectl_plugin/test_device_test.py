@@ -4,8 +4,8 @@ from unittest.mock import Mock
 
 import pytest
 from kubectl_bluetooth.cluster.kubectl import KubectlError
-from kubectl_bluetooth.commands.test import pod
-from kubectl_bluetooth.commands.test.command import _how_to_stop, obstacle
+from kubectl_bluetooth.commands.test import pod, probe
+from kubectl_bluetooth.commands.test.command import _how_to_stop, _started_pod, obstacle
 from kubectl_bluetooth.commands.test.device_test import PROMPTS, DeviceTest
 from kubectl_bluetooth.model.objects import Peripheral
 
@@ -98,3 +98,45 @@ def test_the_refusal_for_a_pad_in_use_has_the_commands_that_stop_and_start_its_g
     assert [line.strip() for line in lines if "kubectl" in line] == [
         f"kubectl scale statefulset/kodi -n tv --replicas={count}" for count in (0, 2)
     ]
+
+
+def started(may_exec):
+    """Return the command of each pod that the test creates, and how kubectl reads the last pod."""
+
+    def run(verb, *_):
+        if verb == "exec" and not may_exec:
+            raise KubectlError('cannot create resource "pods/exec"')
+
+    kubectl = Mock(run=run)
+    kubectl.watch.return_value = [Mock(object={"status": {"phase": "Running"}})]
+    with _started_pod(kubectl, Mock(), Peripheral.parse(PAD), "image", "class", 9, False) as reader:
+        created = [call.args[0] for call in kubectl.create.call_args_list]
+    pods = [item for item in created if item["kind"] == "Pod"]
+    assert pods[-1]["metadata"]["name"] in reader
+    return [item["spec"]["containers"][0]["command"] for item in pods], reader
+
+
+def test_the_probe_runs_through_exec_and_not_as_the_program_whose_output_is_logged():
+    (command,), reader = started(may_exec=True)
+    assert "PROBE" not in str(command)
+    assert reader[0] == "exec"
+    assert list(reader[3:]) == pod.probe_command(hidraw=False)
+
+
+def test_a_user_who_cannot_exec_reads_a_log_with_hidden_keys():
+    commands, reader = started(may_exec=False)
+    assert commands[-1] == [*pod.probe_command(hidraw=False), "--hide-keys"]
+    assert reader[0] == "logs"
+
+
+def test_a_log_reveals_neither_the_keys_nor_the_length_of_a_password():
+    hider = probe.KeyHider()
+    typed = [
+        hider.hide([(f"KEY_{letter}", 1), (f"KEY_{letter}", 0)], now=position / 4)
+        for position, letter in enumerate("PASSWORD")
+    ]
+    some_key = [("KEY_HIDDEN", 1), ("KEY_HIDDEN", 0)]
+    assert typed == [some_key, *[[]] * 7]
+    assert hider.hide([("BTN_SOUTH", 1), ("KEY_A", 1)], now=3) == [("BTN_SOUTH", 1)]
+    assert hider.hide([("KEY_A", 0)], now=6) == []
+    assert hider.hide([("KEY_A", 1)], now=7) == some_key

@@ -67,10 +67,11 @@ def test_the_screen_shows_the_values_and_what_has_arrived():
 @pytest.mark.parametrize("hidraw", [False, True])
 def test_the_claim_and_the_pod_ask_for_the_device_only_with_the_option(hidraw):
     kubectl = Mock()
-    with pod.created(kubectl, PAD, "image", "class", hidraw):
+    with pod.created(kubectl, PAD, "image", "class", hidraw, uses_log=True):
         claim, created = (call.args[0] for call in kubectl.create.call_args_list)
     assert blocks(claim)["controller"].get("discovery") == (["hidraw"] if hidraw else None)
-    assert created["spec"]["containers"][0]["args"] == ["--hidraw"] * hidraw
+    assert ("--hidraw" in created["spec"]["containers"][0]["command"]) == hidraw
+    assert ("--hidraw" in pod.probe_command(hidraw)) == hidraw
 
 
 @pytest.mark.parametrize(

@@ -1,7 +1,7 @@
 """Runs `kubectl bluetooth test`, which lets the user try a controller in a temporary pod.
 
-This module feeds the pod's log, the Peripheral's connection state and the user's key presses into
-the steps of the test.
+This module feeds the pod's output, the Peripheral's connection state and the user's key presses
+into the steps of the test.
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 import queue
 from collections.abc import Iterator
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 
 from ... import __version__
 from ...cluster.claim_output import is_missing
@@ -30,6 +30,10 @@ from .sensors import Sensors
 
 _TICK = 0.1  # seconds
 _PAUSED = f"{GROUP}/paused"
+_WITHOUT_EXEC = (
+    'You cannot use "kubectl exec" there, so the test starts another pod and reads its log. Each'
+    " key of a keyboard or a remote is shown as KEY_HIDDEN."
+)
 _SHARE = 'Please paste this into an issue of the kind "Controller report", even if all has passed:'
 
 
@@ -69,17 +73,41 @@ def try_device(
         is_connected=device.connected.status == "True",
         sensors=Sensors() if hidraw else None,
     )
-    with pod.created(kubectl, device, image, device_class, hidraw) as name:
-        terminal.say(f"Starting the pod {name}. Its log has each key, so type no password.")
-        pod.wait_for_start(kubectl, name, seconds)
+    with _started_pod(kubectl, terminal, device, image, device_class, seconds, hidraw) as reader:
         try:
-            with terminal.live(), kubectl.lines("logs", "--follow", name) as lines:
+            with terminal.live(), kubectl.lines(*reader) as lines:
                 _run_steps(kubectl, terminal, device, device_test, lines)
         finally:
             terminal.say(f"{_SHARE}\n")
             print(device_test.report(), flush=True)
             terminal.say("\nDeleting the pod and its claim.")
     return OK if device_test.has_passed else UNFINISHED
+
+
+@contextmanager
+def _started_pod(
+    kubectl: Kubectl,
+    terminal: Terminal,
+    device: Peripheral,
+    image: str,
+    device_class: str,
+    seconds: int,
+    hidraw: bool,
+) -> Iterator[tuple[str, ...]]:
+    """Start the test's pod, and yield the arguments with which kubectl prints the probe's output.
+
+    If the user cannot use `kubectl exec`, the pod is replaced by a pod that writes into its log.
+    """
+    with pod.created(kubectl, device, image, device_class, hidraw) as name:
+        terminal.say(f"Starting the pod {name}.")
+        pod.wait_for_start(kubectl, name, seconds)
+        if pod.allows_exec(kubectl, name):
+            yield ("exec", name, "--", *pod.probe_command(hidraw))
+            return
+        terminal.say(_WITHOUT_EXEC)
+    with pod.created(kubectl, device, image, device_class, hidraw, uses_log=True) as name:
+        pod.wait_for_start(kubectl, name, seconds)
+        yield ("logs", "--follow", name)
 
 
 def obstacle(device: Peripheral) -> str:
@@ -147,7 +175,7 @@ def _run_steps(
 
     The function returns when `device_test` contains a result for each of these steps.
 
-    `lines` receives the log of the test's pod. Raises Problem if that log ends first.
+    `lines` receives the output of the test's pod. Raises Problem if that output ends first.
     """
     shown = ""
     errors = list[str]()
@@ -158,7 +186,7 @@ def _run_steps(
             device_test.is_connected_by_cable = current.is_connected_by_cable
         while not lines.empty():
             if not (line := lines.get()):
-                raise Problem(f"The pod's log has ended. {''.join(errors[-1:])}", UNFINISHED)
+                raise Problem(f"The pod's program has ended. {' '.join(errors[-2:])}", UNFINISHED)
             try:
                 device_test.read(json.loads(line))
             except ValueError:

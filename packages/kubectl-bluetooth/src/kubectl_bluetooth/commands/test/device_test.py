@@ -69,7 +69,7 @@ class DeviceTest:
         )
 
     def read(self, line: Object) -> None:
-        """Update the state of the test from one parsed JSON line of the test pod's log."""
+        """Update the state of the test from one parsed JSON line of the test pod's output."""
         self.facts |= line.get("hardware", {})
         if (rumble := line.get("rumble", "sent")) != "sent":
             self.results["rumble"] = "not offered" if rumble == "none" else f"failed: {rumble}"

@@ -17,6 +17,10 @@ from ...problem import UNFINISHED, Problem
 
 # The seconds after which the pod ends by itself. That frees the controller if the plugin is killed.
 _LIFETIME = 1800
+# The program of a pod that only waits for `kubectl exec`. Process 1 ignores unhandled signals.
+_WAIT = "import signal, sys; signal.signal(signal.SIGTERM, lambda *_: sys.exit()); signal.pause()"
+# The probe is in a variable, because the command of `kubectl exec` becomes part of a URL.
+_PROBE = ("python3", "-uc", "import os; exec(os.environ['PROBE'])")
 
 
 def operator_image(kubectl: Kubectl, node: str) -> str:
@@ -50,21 +54,28 @@ def operator_image(kubectl: Kubectl, node: str) -> str:
     return str(images.pop())
 
 
-def manifest(name: str, image: str, hidraw: bool = False) -> Object:
-    """Return the manifest of the pod that logs a controller's input for `kubectl bluetooth test`.
+def probe_command(hidraw: bool) -> list[str]:
+    """Return the command that runs probe.py in the test's pod."""
+    return [*_PROBE, "--hidraw"] if hidraw else [*_PROBE]
 
-    The pod runs probe.py, and gets the controller from the ResourceClaim that is also called
-    `name`. With `hidraw`, it also reads the hidraw device.
+
+def manifest(name: str, image: str, hidraw: bool = False, *, uses_log: bool = False) -> Object:
+    """Return the manifest of the pod that reads a controller's input for `kubectl bluetooth test`.
+
+    The pod gets the controller from the ResourceClaim that is also called `name`. It waits for
+    `kubectl exec`, because log collectors would keep what a person types. With `uses_log`, it runs
+    probe.py itself, which then hides the keys. With `hidraw`, it also reads the hidraw device.
 
     The pod meets the Pod Security Standard `restricted`.
     """
     amounts = {"requests": {"cpu": "10m", "memory": "32Mi"}, "limits": {"memory": "64Mi"}}
+    logging = [*probe_command(hidraw), "--hide-keys"]
     container = {
         "name": "test",
         "image": image,
         "imagePullPolicy": "IfNotPresent",
-        "command": ["python3", "-uc", (files(__package__) / "probe.py").read_text()],
-        "args": ["--hidraw"] if hidraw else [],
+        "command": logging if uses_log else ["python3", "-c", _WAIT],
+        "env": [{"name": "PROBE", "value": (files(__package__) / "probe.py").read_text()}],
         "resources": {"claims": [{"name": "controller"}], **amounts},
         "securityContext": {
             "runAsNonRoot": True,
@@ -90,7 +101,13 @@ def manifest(name: str, image: str, hidraw: bool = False) -> Object:
 
 @contextmanager
 def created(
-    kubectl: Kubectl, device: Peripheral, image: str, device_class: str, hidraw: bool = False
+    kubectl: Kubectl,
+    device: Peripheral,
+    image: str,
+    device_class: str,
+    hidraw: bool = False,
+    *,
+    uses_log: bool = False,
 ) -> Iterator[str]:
     """Create the test's claim and pod, yield their common name, and delete both afterwards."""
     name = f"bluetooth-test-{secrets.token_hex(3)}"
@@ -100,7 +117,7 @@ def created(
     wanted["spec"]["devices"]["requests"][0]["exactly"]["deviceClassName"] = device_class
     try:
         kubectl.create(wanted)
-        kubectl.create(manifest(name, image, hidraw))
+        kubectl.create(manifest(name, image, hidraw, uses_log=uses_log))
         yield name
     except BaseException:
         with suppress(KubectlError):  # the original error is more useful
@@ -112,6 +129,15 @@ def created(
 def _delete(kubectl: Kubectl, name: str) -> None:
     """Delete the test's pod and claim, and wait, so that the next command finds the device free."""
     kubectl.run("delete", "pod,resourceclaim", name, "--ignore-not-found", "--timeout=90s")
+
+
+def allows_exec(kubectl: Kubectl, name: str) -> bool:
+    """Return whether `kubectl exec` works in a pod. RBAC or an admission policy can forbid it."""
+    try:
+        kubectl.run("exec", name, "--", "python3", "-c", "pass")
+    except KubectlError:
+        return False
+    return True
 
 
 def wait_for_start(kubectl: Kubectl, name: str, seconds: float) -> None:

@@ -1,6 +1,6 @@
 """The program in the pod of `kubectl bluetooth test`. It prints input events as lines of JSON.
 
-The plugin passes this file as text to `python3 -c`, so it has to run in the operator's image of
+The plugin passes this file as text to the pod's Python, so it has to run in the operator's image of
 every release.
 """
 
@@ -51,6 +51,8 @@ NO_FINGER = 0x80
 STEPS_PER_DEGREE_PER_SECOND = 16
 STEPS_PER_G = 8192
 INTERVAL = 0.1  # seconds of input that one line of output covers
+HIDDEN_KEY = "KEY_HIDDEN"
+HIDDEN_INTERVAL = 5  # the least number of seconds between two presses of HIDDEN_KEY
 
 
 def open_nodes() -> dict[int, Any]:
@@ -147,7 +149,7 @@ def sensors(report: bytes) -> dict[str, object]:
     """Return the motion and the finger in an input report of the hidraw device, or else nothing.
 
     The gyroscope is in degrees per second, and the accelerometer in g. Both are uncalibrated, and
-    rounded so that the noise of a resting gamepad does not fill the log.
+    rounded so that the noise of a resting gamepad does not fill the output.
     """
     if len(report) != REPORT_SIZE or report[0] not in OFFSETS:
         return {}
@@ -199,11 +201,32 @@ def hidraw_states(folder: Path) -> Iterator[dict[str, object]]:
         yield {"error": problem}
 
 
+class KeyHider:
+    """Removes the keys of keyboards and remotes from the output, which is going into a log.
+
+    The test only has to learn that some key works. So a press appears as `HIDDEN_KEY`, and too
+    rarely to reveal the length or the rhythm of a password. Buttons stay as they are.
+    """
+
+    def __init__(self) -> None:
+        self._silent_until = float("-inf")
+
+    def hide(self, keys: list[tuple[str, int]], now: float) -> list[tuple[str, int]]:
+        """Return the names and values that may be logged for the key events at the time `now`."""
+        buttons = [(name, value) for name, value in keys if name.startswith("BTN_")]
+        is_key_pressed = any(value and not name.startswith("BTN_") for name, value in keys)
+        if not is_key_pressed or now < self._silent_until:
+            return buttons
+        self._silent_until = now + HIDDEN_INTERVAL
+        return [*buttons, (HIDDEN_KEY, 1), (HIDDEN_KEY, 0)]
+
+
 def main() -> None:
     """Print the controller's hardware, and then its input as lines of JSON, until the pod ends.
 
     The controller rumbles at the first button press, because the user is then holding it. With the
-    argument --hidraw, the lines also contain the sensors of the hidraw device.
+    argument --hidraw, the lines also contain the sensors of the hidraw device. With --hide-keys,
+    they do not reveal what is typed.
     """
     signal.signal(signal.SIGTERM, lambda *_: sys.exit())
     nodes = open_nodes()
@@ -212,6 +235,7 @@ def main() -> None:
     print(json.dumps({"hardware": hardware(nodes)}))
     has_rumbled = False
     last = None
+    hider = KeyHider()
     hidraw = hidraw_states(Path("/dev"))
     while True:
         read = events(nodes)
@@ -221,6 +245,8 @@ def main() -> None:
             for kind, code, value in read
             if kind == EV_KEY and code != KEY_UNKNOWN and value < 2
         ]
+        if "--hide-keys" in sys.argv:
+            keys = hider.hide(keys, time.monotonic())
         state = {"axes": positions(nodes), "pointer": any(event[0] == EV_REL for event in read)}
         if "--hidraw" in sys.argv:
             state["hidraw"] = next(hidraw)

@@ -28,7 +28,7 @@ class Sensors:
     ranges: dict[str, list[tuple[float, float]]] = field(default_factory=dict)
 
     def read(self, state: Object) -> None:
-        """Record one state of the hidraw device from the pod's log."""
+        """Record one state of the hidraw device from the pod's output."""
         self.latest = state
         for sensor in _UNITS:
             values = state.get(sensor, ())

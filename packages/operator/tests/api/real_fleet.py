@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from typing import Any
@@ -114,11 +115,13 @@ class RealConnection(Transport):
     def kill(self) -> None:
         """Do nothing: the calls are cancelled."""
 
-    async def request(self, method: str, path: str, **options: Any) -> Any:
+    async def request(self, method: str, path: str, *, parse=json.loads, **options: Any) -> Any:
+        def record(data: bytes) -> Any:
+            self._network.received.append(data.decode())
+            return parse(data)
+
         self._begin(method, path)
-        answer = await super().request(method, path, **options)
-        self._network.received.append(str(answer))
-        return answer
+        return await super().request(method, path, parse=record, **options)
 
     @asynccontextmanager
     async def lines(self, path: str, **options: Any) -> AsyncIterator[Any]:

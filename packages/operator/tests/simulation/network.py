@@ -70,14 +70,21 @@ class Connection:
         """Do nothing: there is no socket."""
 
     async def request(
-        self, method: str, path: str, *, query=(), body=None, content_type="", timeout=30.0
+        self,
+        method: str,
+        path: str,
+        *,
+        query=(),
+        body=None,
+        content_type="",
+        timeout=30.0,
+        parse=json.loads,
     ) -> Any:
         self._network.requests.append((method, path))
         await self._arrive(timeout)
         try:
-            return json.loads(
-                json.dumps(self._serve(method, path, dict(query), body, content_type))
-            )
+            answer = self._serve(method, path, dict(query), body, content_type)
+            return parse(json.dumps(answer).encode())
         finally:
             await self._travel(timeout)
 

@@ -50,6 +50,9 @@ tests use Linux 7.2. The keyboard and the Xbox Series X|S are also tested on Lin
 
 ### What is not tested
 
+No real device has met the patches of our bluetoothd, or a radio that the operator has named
+`Nintendo`.
+
 The virtual radio cannot do these things:
 
 * Switch roles or enter sniff mode, which saves power. Real Xbox and Switch controllers enter sniff

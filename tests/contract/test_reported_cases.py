@@ -135,4 +135,4 @@ async def test_a_clone_that_never_answers_the_driver_is_no_success(stage, plugin
     look = partial(clone.api.get, PERIPHERALS, clone.name)
     await until("the end of the connection", look, is_disconnected, logs=stage.logs)
     assert await doctor(plugin, tmp_path, "Choose another mode")
-    assert not await doctor(plugin, tmp_path, "Switch the device on")
+    assert not await doctor(plugin, tmp_path, "Press a button to connect it")

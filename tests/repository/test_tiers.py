@@ -260,3 +260,9 @@ def test_an_unknown_tier_is_refused_with_the_known_ones(arguments: str) -> None:
 def test_a_search_by_name_in_all_shards_is_refused_with_the_commands_that_work() -> None:
     with pytest.raises(SystemExit, match="Name the shard"):
         stages("long -- -k radio")
+
+
+@pytest.mark.parametrize("name", [name for name, shard in shards().items() if shard.kernel])
+def test_a_shard_about_one_kernel_names_its_guest(name: str) -> None:
+    """Otherwise it would get Debian testing, and refuse to run."""
+    assert any(option.startswith("--lab-root=") for option in shards()[name].options)

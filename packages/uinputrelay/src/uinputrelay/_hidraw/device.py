@@ -101,7 +101,9 @@ def _occupy_low_numbers(prefix: str, temporary: list[int]) -> None:
 
 
 def _count_placeholders() -> int:
-    return len(list(_DEVICES.glob(f"{_BUS_VIRTUAL:04X}:0000:0000.*/hidraw/hidraw*")))
+    # The folder exists before the link in /sys/class, and the file "dev" comes after both
+    # (drivers/base/core.c, device_add).
+    return len(list(_DEVICES.glob(f"{_BUS_VIRTUAL:04X}:0000:0000.*/hidraw/hidraw*/dev")))
 
 
 def _create(name: bytes, phys: str, uniq: str, ids: tuple[int, ...], report_id: int) -> int:

@@ -153,7 +153,22 @@ spec:
                     Whether the node's own desktop, login prompt and power management may also
                     receive the input of the device. The default is false, so only pods receive it.
                     Set it to true for a keyboard or mouse that you also use to operate the node.
-                    The node's programs find the device the next time it connects.
+                    The node's programs find the device the next time it connects. If the device
+                    can type letters (status.typesLetters), no pod gets or reads it while it is
+                    shared, because the pod would read the passwords that you type on the node.
+                reservedFor:
+                  type: string
+                  maxLength: 63
+                  description: >-
+                    The name of the only namespace whose pods may get the device. If it is not set,
+                    a pod of any namespace may. A running pod of another namespace gets no more
+                    input from the device. The ResourceSlice publishes the value as the attribute
+                    reservedFor.
+                  x-kubernetes-validations:
+                    - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                      message: >-
+                        reservedFor must be the name of one namespace, such as games; remove the
+                        field to end the reservation
                 useCable:
                   type: boolean
                   default: false
@@ -281,6 +296,12 @@ spec:
                     field has that value. Otherwise the operator detects the kind when the device
                     first connects. The ResourceSlice publishes the same value as the attribute
                     inputKind.
+                typesLetters:
+                  type: boolean
+                  description: >-
+                    True if the device declares a letter key, whatever its kind is. Some remotes
+                    and gamepads do. It stays while the device is off. It is not set for other
+                    devices, or before the device has connected once.
                 claims:
                   type: array
                   description: >-

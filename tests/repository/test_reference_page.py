@@ -51,7 +51,7 @@ def attributes() -> set[str]:
     )  # fmt: skip
     found = resource_slice._description_attributes(description, alias="")
     from_snapshots = {*inputid.CLASSES, "inputKind", "commonLayout", "rumble", "lights", "hidraw"}
-    return {"address", "connected", "unavailable", *found, *from_snapshots}
+    return {"address", "connected", "unavailable", "reservedFor", *found, *from_snapshots}
 
 
 def test_the_page_lists_every_attribute_and_no_other() -> None:

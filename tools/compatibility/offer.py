@@ -25,7 +25,7 @@ def offer(repository: Path) -> set[Item]:
         *json_keys.json_keys(),
         *json_keys.doctor_keys(),
         *cluster_names.crd_fields(repository),
-        *cluster_names.attributes(devices(samples.world())),
+        *cluster_names.attributes(devices(samples.reservations.world())),
         *cluster_names.keys(),
         *cluster_names.reasons(Reason),
         *cluster_names.draplugin_metrics(),

@@ -18,6 +18,7 @@ from . import (
     keys,
     logins,
     players,
+    reservations,
     workloads,
 )
 from .gamepad import BOND, MIRROR, OBSERVED, SNAPSHOT, world
@@ -31,6 +32,6 @@ def written() -> dict[str, bytes]:
     with TemporaryDirectory() as name:
         folder = Path(name)
         gamepad.write(folder)  # first, because it writes the key file
-        for module in (*others, hidraw_and_cable, players):
+        for module in (*others, hidraw_and_cable, players, reservations):
             module.write(folder)
         return layers.read(folder)

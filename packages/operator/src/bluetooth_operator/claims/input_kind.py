@@ -37,6 +37,13 @@ _ACTION_BUTTONS = frozenset(range(0x120, 0x136))
 # The keys from KEY_ESC to KEY_DELETE, which include Enter and the arrows, and KEY_OK and
 # KEY_SELECT. Nobody can type or move through a menu without any of them.
 _MENU_KEYS = frozenset((*range(1, 112), 0x160, 0x161))
+_LETTERS = frozenset(
+    (
+        *range(codes.KEY_Q, codes.KEY_P + 1),
+        *range(codes.KEY_A, codes.KEY_L + 1),
+        *range(codes.KEY_Z, codes.KEY_M + 1),
+    )
+)
 # Vendor and product IDs would not help here: keyboards such as the Rii i4 use the same IDs of Apple
 # as the ipega gamepad.
 _NAME_OF_GAMEPAD = re.compile("game ?pad|joy ?pad|joystick|game ?controller", re.IGNORECASE)
@@ -48,6 +55,14 @@ _NAME_OF_OTHERS = re.compile("keyboard|remote", re.IGNORECASE)
 def udev_classes(capabilities: inputid.Capabilities) -> frozenset[str]:
     """Return the classes that udev's rules give an input node, such as "joystick"."""
     return frozenset(inputid.classes(capabilities))
+
+
+def has_letters(snapshot: Snapshot) -> bool:
+    """Return whether an input node declares a letter key, so that it could type a password.
+
+    `Snapshot.can_type` is wider: the console also reacts to the arrows and Enter of a remote.
+    """
+    return not _LETTERS.isdisjoint(snapshot.codes(codes.EV_KEY))
 
 
 def detected_kind(snapshots: Sequence[Snapshot], device: DeviceDescription) -> str:

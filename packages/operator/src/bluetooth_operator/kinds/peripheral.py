@@ -22,6 +22,8 @@ class PeripheralSpec:
     alias: str = ""
     trusted: bool = True
     shared_with_node: bool = renamed("sharedWithNode", False)
+    # The only namespace whose pods may get the device. If it is empty, any namespace may.
+    reserved_for: str = renamed("reservedFor", "")
     # After how many seconds without use the device is disconnected; 0 for never. None selects the
     # default of the installation.
     idle_timeout_seconds: int | None = renamed("idleTimeoutSeconds", None)
@@ -58,6 +60,8 @@ class PeripheralStatus:
     last_battery: LastBattery | None = field(default=None, metadata={"json": "lastBattery"})
     inputs: tuple[str, ...] = ()
     input_kind: str = renamed("inputKind", "")
+    # True if the device has a letter key, and None otherwise.
+    types_letters: bool | None = renamed("typesLetters", None)
     claims: tuple[str, ...] = ()
     pods: tuple[str, ...] = ()
     player: int | None = None

@@ -37,7 +37,7 @@ from .controllers.battery import battery, last_battery, recorded_battery
 from .controllers.blocking import awaits_restart
 from .controllers.connected_condition import connected_condition
 from .controllers.controller import Controller, controllers, is_reachable, last_connected_at
-from .controllers.descriptions import classes_of, input_kind_of
+from .controllers.descriptions import classes_of, input_kind_of, types_letters
 from .controllers.devices_delaying_restart import devices_in_use
 from .controllers.le_repairs import has_failed
 from .controllers.stability import stability
@@ -212,6 +212,7 @@ def _base_status(world: World, peripheral: Peripheral, controller: Controller) -
         last_battery=last_battery(world, controller),
         inputs=classes_of(world, controller),
         input_kind=input_kind_of(world, controller.address),
+        types_letters=types_letters(world, controller) or None,
         claims=claims,
         pods=_pods(world, claims, known),
         player=_player(world, controller),

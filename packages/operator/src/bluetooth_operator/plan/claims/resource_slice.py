@@ -106,6 +106,8 @@ def _controller(world: World, controller: Controller) -> Device:
     if input_kind := input_kind_of(world, controller.address):
         attributes["inputKind"] = input_kind
         attributes["commonLayout"] = any(map(has_common_layout, snapshots_of(world, controller)))
+    if peripheral is not None and peripheral.spec.reserved_for:
+        attributes["reservedFor"] = peripheral.spec.reserved_for
     if reason := _why_unavailable(world, controller):
         attributes["unavailable"] = reason
         if input_kind and not world.taints_supported:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bluezclient import Address, DeviceDescription
 
 from ...claims.input_classes import input_classes
-from ...claims.input_kind import detected_kind
+from ...claims.input_kind import detected_kind, has_letters
 from ...world import World, derived
 from .controller import Controller, controllers
 from .snapshots import snapshots_of
@@ -31,6 +31,11 @@ def input_kind_of(world: World, address: Address, /) -> str:
 def classes_of(world: World, controller: Controller) -> tuple[str, ...]:
     """Return the input classes of a controller, such as "joystick", from its input nodes."""
     return input_classes(snapshots_of(world, controller), input_kind_of(world, controller.address))
+
+
+def types_letters(world: World, controller: Controller) -> bool:
+    """Return whether a controller is known to have a letter key, even if it is asleep."""
+    return any(map(has_letters, snapshots_of(world, controller)))
 
 
 def _input_kind(world: World, controller: Controller) -> str:

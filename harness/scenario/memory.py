@@ -14,6 +14,7 @@ Interface Files", under `memory.stat` and `memory.events`.
 
 from __future__ import annotations
 
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -48,6 +49,20 @@ def read_memory(cgroup: Path) -> Memory:
         limit=int((cgroup / "memory.max").read_text()) / _MIB,
         oom_kills=_read_counters(cgroup / "memory.events")["oom_kill"],
     )
+
+
+def read_peak(cgroup: Path) -> float:
+    """Return the highest resident size of a cgroup's processes so far, in MiB.
+
+    The kernel records a peak for each process (proc_pid_status(5), VmHWM). The result includes the
+    mapped files, so it is an upper bound of the process's own memory.
+    """
+    peaks = []
+    for pid in (cgroup / "cgroup.procs").read_text().split():
+        with suppress(OSError, IndexError):  # a probe has ended
+            status = Path("/proc", pid, "status").read_text()
+            peaks.append(int(status.split("VmHWM:")[1].split()[0]))
+    return max(peaks) / 1024
 
 
 def _read_counters(path: Path) -> dict[str, int]:

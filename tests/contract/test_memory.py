@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import AsyncIterator
+from dataclasses import replace
 from operator import attrgetter
 
 import pytest
@@ -15,6 +16,7 @@ from draplugin.kube import RESOURCECLAIMS, Api
 from harness.bluetooth.controllers import Crowd
 from harness.scenario import load
 from harness.scenario.installation import OPERATOR, Installation
+from harness.scenario.memory import read_memory, read_peak
 from harness.scenario.waiting import until
 
 pytestmark = [
@@ -116,3 +118,40 @@ async def test_the_operator_stays_below_its_limit_with_the_large_objects_of_a_te
         for resource, (count, _) in kinds.items():
             for number in range(count):
                 await client.delete(resource, f"large-{number}", room)
+
+
+# Small JSON values take up to 25 times their size in Python. Kubernetes allows 32 blocks of 10 KB.
+BLOCK = {"opaque": {"driver": "gpu.example.com", "parameters": {"a": [{}] * 2500}}}
+MANY_VALUES = {
+    "labels": ({"labels": {f"l{number}": "a" for number in range(45_000)}}, {}),
+    "parameters": ({}, {"config": [BLOCK] * 32}),
+}
+
+
+@pytest.mark.parametrize("case", MANY_VALUES)
+async def test_the_operator_starts_below_its_limit_with_ten_claims_of_many_small_values(
+    product: Installation, client: Api, adapter: str, room: str, case: str
+) -> None:
+    """The quota of the sample `access` allows ten claims."""
+    metadata, devices = MANY_VALUES[case]
+    request = {"name": "gpu", "exactly": {"deviceClassName": "gpu.example.com"}}
+    names = [f"values-{number}" for number in range(10)]
+    for name in names:
+        claim = {
+            "apiVersion": RESOURCECLAIMS.api_version,
+            "kind": RESOURCECLAIMS.kind,
+            "metadata": {"name": name, "namespace": room, **metadata},
+            "spec": {"devices": {"requests": [request], **devices}},
+        }
+        await client.create(RESOURCECLAIMS, claim)
+    try:
+        await product.replace_pod(OPERATOR)  # a ready operator has read all objects
+        operator = await product.container(OPERATOR, "operator")
+        memory = read_memory(product.cgroup(operator))
+        peak = read_peak(product.cgroup(operator))
+        print(f"{case}: peak {peak:.1f}, now {memory.unreclaimable:.1f} of {memory.limit:.0f} MiB")
+        assert (operator["restartCount"], memory.oom_kills) == (0, 0)
+        assert not replace(memory, unreclaimable=peak).is_near_limit
+    finally:
+        for name in names:
+            await client.delete(RESOURCECLAIMS, name, room)

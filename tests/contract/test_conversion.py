@@ -125,6 +125,32 @@ async def test_a_writable_mount_leaves_no_device_files_on_the_node(game, gamepad
     LEFTOVERS.rmdir()
 
 
+async def test_js0_is_the_gamepad_and_stays_off_the_node_despite_a_writable_mount(game, gamepad):
+    """The node's js0 is moved away, as if the joystick with that number had been unplugged."""
+    await deploy_reader(game, gamepad)
+    await game.has_one_pod("Running")
+    await game.plugin("use", "game", "--js0")
+    await game.has_one_pod("Running")
+    of_the_node = Path("/dev/input/js0")
+    moved = of_the_node.rename("/dev/moved-js0")
+    try:
+        mount = {"name": "input", "mountPath": "/dev/input"}
+        spec = await pod_spec(game)
+        spec["containers"][0]["volumeMounts"] = [mount]
+        spec["volumes"] = [{"name": "input", "hostPath": {"path": "/dev/input"}}]
+        patch = json.dumps({"spec": {"template": {"spec": spec}}})
+        await game.kubectl("patch", "deployment/game", "--type=merge", f"--patch={patch}")
+        await reads(game, gamepad)
+        assert mount in game.pod["spec"]["containers"][0]["volumeMounts"]
+        assert not of_the_node.exists()
+        assert not LEFTOVERS.exists()
+        opening = python("print(len(open('/dev/input/js0', 'rb', 0).read(8)))")
+        assert int(await game.kubectl("exec", "deployment/game", "--", *opening)) == 8
+        await gamepad.press()
+    finally:
+        moved.replace(of_the_node)
+
+
 @pytest.mark.parametrize(
     ("command", "words"),
     [

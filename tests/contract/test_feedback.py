@@ -16,7 +16,7 @@ from harness.scenario.programs import (
     wait_for_line,
     wait_until_shown,
 )
-from harness.scenario.steps import attributes, identity
+from harness.scenario.steps import READER, attributes, end_observer, identity, start_observer
 from harness.scenario.system import NAMESPACE
 
 pytestmark = [
@@ -133,3 +133,34 @@ async def test_two_gamepads_keep_their_players_and_lights_over_a_sleep(stage, pr
             await pad.sleep()
         presses = [line.split()[0] for line in first.output() if line.endswith("BTN_SOUTH 1")]
         assert presses == ["player1", "player1", "player2", "player2"] * 2
+
+
+# Prints the error with which the kernel refuses to open the gamepad for writing.
+OPEN_FOR_WRITING = """
+import os
+try:
+    os.open("/dev/input/by-request/controller/joystick", os.O_RDWR)
+except OSError as error:
+    print(error.strerror)
+"""
+
+
+@LONG
+async def test_a_game_rumbles_although_a_watcher_was_first_which_cannot_write(
+    stage, node_in_guest, programs_image
+):
+    async with on_stage(stage, "dualsense") as pad:
+        await pad.pair()
+        await pad.wait_until_published()
+        await start_observer(pad, {"discovery": ["names"]})
+        await start_program(pad, programs_image, sdl(3), {"feedback": ["rumble"]})
+        await wait_for_line(pad, "found 1 gamepads")
+        await feel_rumble(pad)
+        await pad.wait_for_output(
+            "the button", lambda lines: any("BTN_SOUTH" in line for line in lines), "observer"
+        )
+        command = ("exec", "observer", "-n", pad.namespace, "--", READER[0], "-S", "-c")
+        refusal = await asyncio.to_thread(node_in_guest.kubectl, *command, OPEN_FOR_WRITING)
+        assert refusal.strip() == "Operation not permitted"
+        await end_observer(pad)
+        await pad.end_pod()

@@ -179,3 +179,11 @@ async def test_the_fixed_names_are_on_a_file_system_of_the_container(prepare):
     (mount,) = (await prepare("names")).mounts
     assert (mount.container_path, mount.type) == ("/dev/input/by-request", "tmpfs")
     assert not {"bind", "nodev", "ro"} & set(mount.options)
+
+
+@pytest.mark.parametrize("discovery", [("js0",), ("js0", "names")])
+async def test_js0_is_on_a_file_system_of_the_container(prepare, discovery):
+    """The node may have no js0, so the runtime would create it there through a writable mount."""
+    (mount,) = (await prepare(*discovery)).mounts
+    assert (mount.container_path, mount.type) == ("/dev/input", "tmpfs")
+    assert not {"bind", "nodev", "ro"} & set(mount.options)

@@ -84,13 +84,34 @@ async def test_a_claim_that_is_refused_anyway_does_not_have_the_mirror_replaced(
 
 async def test_the_mirror_of_a_claim_without_a_record_yet_is_not_replaced(build):
     node = Node(build, PLAIN, follows=True)
-    await node.handler.prepare(as_admin(claim()))
-    playing = asyncio.create_task(node.handler.prepare(claim(PAD, RUMBLE)))
+    await node.handler.prepare(claim())
+    watching = asyncio.create_task(node.handler.prepare(as_admin(claim())))
     await asyncio.sleep(0)
     assert not node.desired().rumble
-    node.follows, node.prepared = False, (build.claim("admin", nodes=[PLAIN]),)
-    assert [each.minor for each in (await playing)[0].device_nodes] == [71]
-    assert "because a claim with adminAccess had it first" in node.events[0]
+    node.follows, node.prepared = False, (build.claim(nodes=[PLAIN]),)
+    assert [each.minor for each in (await watching)[0].device_nodes] == [71]
+    assert not node.desired().rumble
+
+
+@pytest.mark.parametrize("rumbles", [True, False])
+async def test_a_game_after_a_watcher_can_write_and_has_motors_only_if_it_asks(build, rumbles):
+    node = Node(build, PLAIN, follows=True)
+    (watched,) = await node.handler.prepare(as_admin(claim()))
+    assert [(each.minor, each.permissions) for each in watched.device_nodes] == [(72, "r")]
+    node.follows, node.prepared = False, (build.claim("admin", nodes=[RUMBLING]),)
+    assert not node.desired().rumble
+
+    (played,) = await node.handler.prepare(claim(PAD, RUMBLE if rumbles else {}))
+    assert [(each.minor, each.permissions) for each in played.device_nodes] == [(72, "rw")]
+    parameters = Parameters(feedback=frozenset(["rumble"] if rumbles else []))
+    node.prepared += (build.claim("c1", parameters, [RUMBLING]),)
+    assert (node.desired().rumble, node.events) == (rumbles, [])
+
+
+async def test_a_game_is_told_of_a_watcher_that_keeps_a_mirror_without_rumble(build):
+    node = Node(build, PLAIN, prepared=(build.claim("admin", nodes=[PLAIN]),))
+    await node.handler.prepare(claim(PAD, RUMBLE))
+    assert "adminAccess still has its device files without rumble" in node.events[0]
 
 
 async def test_an_observer_cannot_move_the_motors_or_set_the_lights(build):

@@ -20,6 +20,7 @@ from .parameters import HIDRAW, NAMES, RUMBLE, UDEV, Parameters
 # Everybody may read and write the nodes, because a container's user need not be in the host's group
 # `input`.
 NODE_MODE = 0o666
+INPUT_FOLDER = "/dev/input"
 JOYSTICK_PATH = "/dev/input/js"
 BY_REQUEST = "/dev/input/by-request"
 # The name of the node jsN in a folder of BY_REQUEST.
@@ -35,6 +36,8 @@ class Delivery:
     entries: Mapping[str, str] = field(default_factory=dict, hash=False)
     # Whether the nodes have to be mounted, because the pod has a user namespace.
     is_mounted: bool = False
+    # Whether the claim chooses the N of /dev/input/jsN, so that the host may have no such file.
+    renames_joystick: bool = False
 
 
 def delivery(
@@ -44,6 +47,7 @@ def delivery(
     *folders: str,
     hidraw: HidrawState | None = None,
     js_number: int | None = None,
+    may_write: bool = False,
 ) -> Delivery:
     """Return the device nodes and udev entries that a claim gets for one controller.
 
@@ -53,13 +57,16 @@ def delivery(
     `js_number` replaces the host's N in the name jsN, and further nodes jsN of the controller are
     then left out. The host's name cannot stay beside it, because Kodi opens every such file, and
     would see two gamepads. Chromium takes the name from sysfs, so it needs the host's name.
+
+    A mirror with force feedback is read-only for a claim without rumble, because another claim can
+    switch the motors on. `may_write` lifts that for the one claim that has no admin access.
     """
     nodes: list[DeviceNode] = []
     entries: dict[str, str] = {}
     named: Counter[str] = Counter()
     for mirror in mirrors:
         (node,) = device_nodes([mirror])
-        if mirror.rumble and RUMBLE not in parameters.feedback:
+        if mirror.rumble and RUMBLE not in parameters.feedback and not may_write:
             node = replace(node, permissions="r")  # the motors belong to another claim
         classes = _classes(mirror, kind)
         joystick = next(_joystick(mirror, classes), None) if parameters.has_joydev else None
@@ -84,7 +91,7 @@ def delivery(
     if hidraw is not None and HIDRAW in parameters.discovery:
         # hidapi finds the device in sysfs, so the node needs the same name as on the host.
         nodes.append(_node(hidraw.path, hidraw.major, hidraw.minor))
-    return Delivery(tuple(nodes), entries, not parameters.host_users)
+    return Delivery(tuple(nodes), entries, not parameters.host_users, js_number is not None)
 
 
 def device_nodes(mirrors: Iterable[NodeState]) -> tuple[DeviceNode, ...]:

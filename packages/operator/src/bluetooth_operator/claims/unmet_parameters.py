@@ -63,8 +63,8 @@ def _joydev(address: Address, mirrors: Sequence[NodeState]) -> Iterator[str]:
 def _without_rumble(address: Address, mirrors: Sequence[NodeState]) -> str:
     """Return the message that tells a user why a claim that asks for rumble does not get it.
 
-    Either the controller has no motors, the relay is too old, or a claim with admin access was
-    first.
+    Either the controller has no motors, the relay is too old, or a claim with admin access
+    still has the mirrors of an earlier claim without rumble.
     """
     if not any(can_rumble(mirror.snapshot) for mirror in mirrors):
         return f"Controller {address} cannot rumble."
@@ -74,6 +74,6 @@ def _without_rumble(address: Address, mirrors: Sequence[NodeState]) -> str:
             " start the pod again."
         )
     return (
-        f"Controller {address} does not rumble, because a claim with adminAccess had it first. End"
-        " that claim's pod, and start this one again."
+        f"Controller {address} does not rumble, because a claim with adminAccess still has its"
+        " device files without rumble. End that claim's pod, and start this one again."
     )

@@ -16,14 +16,11 @@ from tempfile import NamedTemporaryFile
 from draplugin import Mount, Prepared
 
 from ... import names
-from ...claims.delivery import BY_REQUEST, Delivery
+from ...claims.delivery import BY_REQUEST, INPUT_FOLDER, Delivery
 from ...claims.user_namespace import for_user_namespace
 
 _READ_ONLY = ("ro", "nosuid", "nodev", "noexec", "bind")
-# The runtime creates device files after it has made the mounts (runc, prepareRootfs). If the
-# container mounts the node's /dev/input, this file system keeps the files of BY_REQUEST off the
-# node, where every user could open them. CDI makes only one of several mounts with the same path.
-_PRIVATE_FOLDER = Mount("tmpfs", BY_REQUEST, ("nosuid", "noexec", "mode=755", "size=64k"), "tmpfs")
+_PRIVATE = ("nosuid", "noexec", "mode=755", "size=64k")
 
 
 def deliver(device: Prepared, delivery: Delivery, cdi: Path) -> Prepared:
@@ -43,9 +40,23 @@ def deliver(device: Prepared, delivery: Delivery, cdi: Path) -> Prepared:
     device = replace(device, device_nodes=delivery.device_nodes, mounts=mounts)
     if delivery.is_mounted:
         return for_user_namespace(device)
-    if any(node.path.startswith(BY_REQUEST) for node in device.device_nodes):
-        return replace(device, mounts=(*mounts, _PRIVATE_FOLDER))
+    if private := _private_folder(delivery):
+        return replace(device, mounts=(*mounts, Mount("tmpfs", private, _PRIVATE, "tmpfs")))
     return device
+
+
+def _private_folder(delivery: Delivery) -> str:
+    """Return the folder that needs a file system of the container, or "" if none does.
+
+    The runtime creates missing device files after it has made the mounts (runc, prepareRootfs). If
+    the container mounts the node's /dev/input, a file with a name that the node lacks would stay on
+    the node, where every user could open it. CDI makes only the last of several mounts with one
+    path, so a file system at /dev/input replaces the container's own mount.
+    """
+    if delivery.renames_joystick:
+        return INPUT_FOLDER
+    has_names = any(node.path.startswith(BY_REQUEST) for node in delivery.device_nodes)
+    return BY_REQUEST if has_names else ""
 
 
 def _file_with(text: str, folder: Path) -> Path:

@@ -62,6 +62,11 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
         DesiredNode(snapshot, event_types(snapshot, parameters, kind))
         for snapshot in snapshots_of(world, controller)
     )
+    # The relay does not replace the mirrors of a prepared claim. From then on, this setting only
+    # decides whether their force feedback reaches the motors.
+    rumble = controller.address in world.awaiting_rumble
+    if parameters:
+        rumble = combined_parameters.rumble(parameters)
     return DesiredPeripheral(
         address=controller.address.colons,
         adapter=controller.adapter.colons,
@@ -70,8 +75,7 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
         awake=is_awake(world, controller),
         exclusive=peripheral is None or not peripheral.spec.shared_with_node,
         last_disconnection=_last_disconnection(world, controller),
-        rumble=combined_parameters.rumble(parameters)
-        or controller.address in world.awaiting_rumble,
+        rumble=rumble,
         lights=combined_parameters.lights(parameters),
         wake_press=gets_wake_press(description_of(controller), parameters),
         idle_timeout=idle_timeout(world, controller),

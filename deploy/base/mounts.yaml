@@ -82,7 +82,7 @@ items:
             '^/*(dev(/+input(/+(event[0-9]+|js[0-9]+|by-request(/.*)?))?)?)?/*$'))) && variables.isOurs)
           message: >-
             the container with the Bluetooth controller mounts /dev/input or /dev, where its claim puts device files, so it
-            cannot start, finds no controller, or leaves these files on the node; remove that mount
+            cannot start, finds no controller, or loses the devices of the node; remove that mount
         - expression: >-
             !(variables.containers.exists(c, c.?volumeMounts.orValue([]).exists(m,
             m.mountPath.matches('^/*(var/+)?run(/+udev(/+data)?)?/*$') && (m.?readOnly.orValue(false) ||

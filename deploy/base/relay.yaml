@@ -17,6 +17,8 @@ spec:
     type: RollingUpdate
     rollingUpdate:
       # The new relay takes the devices over from the running one, so that no pod notices the update.
+      # Only with maxSurge does a deleted pod get its successor while it is still terminating
+      # (podsShouldBeOnNode in Kubernetes' pkg/controller/daemon/daemon_controller.go).
       maxSurge: 1
       maxUnavailable: 0
   template:
@@ -40,10 +42,11 @@ spec:
         - name: relay
           image: uinputrelay
           # Container runtimes copy the nodes in /dev into privileged containers, except those in /dev/.udev.
+          # While pods use its devices, a deleted relay waits for its successor, within the grace period of 30 s.
           command: [uinputrelay, serve, --socket, /run/bluetooth.liken.sh/relay.sock,
                     --handoff, /run/uinputrelay/handoff.sock, --phys-prefix, bluetooth.liken.sh,
                     --udev-rule, /run/udev/rules.d/72-bluetooth.liken.sh.rules,
-                    --openable-nodes, /dev/.udev/bluetooth.liken.sh]
+                    --openable-nodes, /dev/.udev/bluetooth.liken.sh, --linger, "25"]
           # Privileged, because the device cgroup of other containers blocks /dev/uinput and input
           # devices that appear later. At startup the relay drops the privileges that it does not need.
           # It has no token.

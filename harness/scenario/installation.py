@@ -8,7 +8,7 @@ import signal
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from pathlib import Path
-from typing import Any
+from typing import Any, TextIO
 
 from draplugin.kube import PODS, Api, Object
 
@@ -179,6 +179,11 @@ class Installation:
             for pod in await self.pods(app)
             for status in container_statuses(pod)
         ]
+
+    def open_log(self, pod: Object, container: str) -> TextIO:
+        """Open the newest log of a container. The file stays readable after the pod is deleted."""
+        logs = _POD_LOGS.glob(f"*_{pod['metadata']['uid']}/{container}/*.log")
+        return max(logs, key=lambda path: int(path.stem)).open()
 
     def save_logs(self) -> None:
         """Copy the logs of the product's containers to the folder that the host keeps."""

@@ -192,13 +192,6 @@ async def test_a_relay_that_was_killed_with_its_parent_has_new_devices_so_the_pl
     await start_again(player)
 
 
-async def test_a_new_relay_pod_has_new_device_nodes_so_the_player_is_replaced(
-    player: Scenario, product: Installation
-) -> None:
-    await product.replace_pod(RELAY)
-    await start_again(player)
-
-
 async def test_the_player_plays_on_after_the_kubelet_was_restarted(
     player: Scenario, node_in_guest: Node
 ) -> None:

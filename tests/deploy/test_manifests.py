@@ -258,7 +258,8 @@ def test_the_containers_have_the_commands_of_the_packages() -> None:
     handoff = ["--handoff", "/run/uinputrelay/handoff.sock"]
     rule = ["--udev-rule", "/run/udev/rules.d/72-bluetooth.liken.sh.rules"]
     command = ["uinputrelay", "serve", "--socket", socket, *handoff, *prefix, *rule]
-    assert relay["relay"]["command"] == [*command, "--openable-nodes", names.OPENABLE_NODES]
+    command += ["--openable-nodes", names.OPENABLE_NODES, "--linger", "25"]
+    assert relay["relay"]["command"] == command
 
 
 def _mounts(container: str) -> dict[str, str]:

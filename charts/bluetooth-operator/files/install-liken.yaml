@@ -259,7 +259,7 @@ spec:
       && variables.isOurs)'
     message: the container with the Bluetooth controller mounts /dev/input or /dev,
       where its claim puts device files, so it cannot start, finds no controller,
-      or leaves these files on the node; remove that mount
+      or loses the devices of the node; remove that mount
   - expression: '!(variables.containers.exists(c, c.?volumeMounts.orValue([]).exists(m,
       m.mountPath.matches(''^/*(var/+)?run(/+udev(/+data)?)?/*$'') && (m.?readOnly.orValue(false)
       || variables.pod.spec.?volumes.orValue([]).exists(v, v.name == m.name && has(v.hostPath)))))
@@ -689,7 +689,7 @@ spec:
       && variables.isOurs)'
     message: the container with the Bluetooth controller mounts /dev/input or /dev,
       where its claim puts device files, so it cannot start, finds no controller,
-      or leaves these files on the node; remove that mount
+      or loses the devices of the node; remove that mount
   - expression: '!(variables.containers.exists(c, c.?volumeMounts.orValue([]).exists(m,
       m.mountPath.matches(''^/*(var/+)?run(/+udev(/+data)?)?/*$'') && (m.?readOnly.orValue(false)
       || variables.pod.spec.?volumes.orValue([]).exists(v, v.name == m.name && has(v.hostPath)))))
@@ -1192,6 +1192,8 @@ spec:
         - /run/udev/rules.d/72-bluetooth.liken.sh.rules
         - --openable-nodes
         - /dev/.udev/bluetooth.liken.sh
+        - --linger
+        - "25"
         image: docker.io/library/uinputrelay:0.7.0
         livenessProbe:
           exec:

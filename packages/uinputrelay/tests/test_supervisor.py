@@ -17,6 +17,8 @@ from pathlib import Path
 from typing import IO
 
 import pytest
+from uinputrelay import DesiredState
+from uinputrelay._protocol import desired_line
 
 # Prints what it does. The first relay creates a pipe; the next ones print what they read from it.
 RELAY = """
@@ -58,8 +60,8 @@ sys.exit(Supervisor(relay).run())
 class Process:
     """A parent process with its relay. ``word`` is what the relay writes into the pipe."""
 
-    def __init__(self, path: Path, word: str) -> None:
-        command = [sys.executable, "-c", RELAY, str(path), word]
+    def __init__(self, path: Path, word: str, program: str) -> None:
+        command = [sys.executable, "-c", program, str(path), word]
         self.parent = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
         assert self.parent.stdout is not None
         self.output: IO[str] = self.parent.stdout
@@ -84,7 +86,7 @@ def path() -> Iterator[Path]:
         yield Path(folder, "handoff")
 
 
-Start = Callable[[str], Process]
+Start = Callable[..., Process]
 
 
 @pytest.fixture
@@ -92,8 +94,8 @@ def start(path: Path) -> Iterator[Start]:
     """Start processes that are killed at the end."""
     processes: list[Process] = []
 
-    def make(word: str) -> Process:
-        processes.append(Process(path, word))
+    def make(word: str, program: str = RELAY) -> Process:
+        processes.append(Process(path, word, program))
         return processes[-1]
 
     yield make
@@ -195,3 +197,85 @@ def test_a_relay_that_fails_after_it_was_alive_is_restarted(start: Start) -> Non
     assert process.line() == "inherited once record"
     process.relay()
     assert process.end() == 0
+
+
+# The real daemon and its handling of signals, with an engine that has no devices.
+LINGERING = """
+import asyncio, logging, os, socket, sys, threading
+from pathlib import Path
+from uinputrelay import Observed
+from uinputrelay._daemon import Daemon, listen
+from uinputrelay._handover.store import HANDOFF
+from uinputrelay._handover.supervisor import Supervisor
+from uinputrelay._serve import _serve_until_stopped
+
+path, word = sys.argv[1:]
+logging.basicConfig(stream=sys.stdout, level=logging.INFO, format="%(message)s")
+
+class Engine:
+    has_reserved_numbers = word != "unused"
+    stopped = threading.Event()
+    run, stop = stopped.wait, stopped.set
+    def watch(self, publish): self.publish = publish
+    def refresh(self): pass
+    def ping(self, respond): respond()
+    def close(self): print("closed", flush=True)
+    def submit(self, desired):
+        self.has_reserved_numbers = bool(desired.reserved)
+        self.publish(Observed((), desired_digest=desired.digest))
+
+def relay(store):
+    store.socket(HANDOFF, lambda: listen(Path(path), kind=socket.SOCK_SEQPACKET)).close()
+    out, into = os.pipe()
+    store.keep("pipe", out, b"record")
+    store.keep("into", into)
+    os.write(into, word.encode())
+    alive = lambda: print("running", os.getpid(), flush=True)
+    daemon = Daemon(Engine(), path + ".clients", on_alive=alive)
+    asyncio.run(_serve_until_stopped(daemon, store.channel, 1 if word == "short" else 600))
+    return 0
+
+sys.exit(Supervisor(relay).run())
+"""
+
+
+def test_a_relay_with_reserved_numbers_hands_over_after_sigterm_and_then_ends(start: Start) -> None:
+    first = start("first", LINGERING)
+    first.relay()
+    first.parent.terminate()
+    assert "waiting up to 600 s" in first.line()
+    second = start("second")
+    assert second.line() == "inherited first record"
+    running = second.relay()
+    assert first.parent.wait(30) == 0
+    assert not _has_ended(running)
+
+
+@pytest.mark.parametrize(("word", "waits"), [("unused", False), ("short", True)])
+def test_without_a_successor_a_relay_ends_at_once_or_after_its_time(
+    start: Start, word: str, waits: bool
+) -> None:
+    process = start(word, LINGERING)
+    process.relay()
+    assert process.end() == 0
+    output = process.output.read()
+    assert ("waiting" in output, output.endswith("closed\n")) == (waits, True)
+
+
+def test_a_relay_does_not_wait_if_both_processes_get_sigterm_as_in_a_shutdown(start: Start) -> None:
+    process = start("first", LINGERING)
+    relay = process.relay()
+    process.parent.terminate()
+    os.kill(relay, signal.SIGTERM)
+    assert process.parent.wait(30) == 0
+
+
+def test_a_waiting_relay_ends_with_the_last_reservation(start: Start, path: Path) -> None:
+    process = start("first", LINGERING)
+    process.relay()
+    process.parent.terminate()
+    assert "waiting" in process.line()
+    with socket.socket(socket.AF_UNIX) as client:
+        client.connect(f"{path}.clients")
+        client.sendall(desired_line(DesiredState()))
+        assert process.parent.wait(30) == 0

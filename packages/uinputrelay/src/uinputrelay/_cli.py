@@ -161,6 +161,14 @@ def _add_serve(serve: argparse.ArgumentParser) -> None:
         "gets access to all input (default: the path of the socket with the suffix .handoff)",
     )
     serve.add_argument(
+        "--linger",
+        type=_seconds,
+        default=0,
+        metavar="SECONDS",
+        help="if the parent process gets SIGTERM while device numbers are reserved, go on for at "
+        "most this time, so that another relay can take over (default: %(default)s)",
+    )
+    serve.add_argument(
         "--health",
         type=Path,
         default=DIRECTORY,
@@ -258,6 +266,12 @@ def _add_mirror(mirror: argparse.ArgumentParser) -> None:
     )
     _add_prefix(mirror)
     mirror.set_defaults(run=_mirror)
+
+
+def _seconds(text: str) -> int:
+    if not (text.isascii() and text.isdigit() and len(text) <= 4):
+        raise argparse.ArgumentTypeError(f"{text!r} is not a number of seconds from 0 to 9999")
+    return int(text)
 
 
 def _types(text: str) -> frozenset[int]:

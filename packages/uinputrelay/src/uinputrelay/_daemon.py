@@ -73,6 +73,18 @@ class Daemon:
         self._client: _Connection | None = None
         self._observed: Observed | None = None
         self._listener = listener
+        self._published = asyncio.Event()
+
+    @property
+    def has_reserved_numbers(self) -> bool:
+        """Whether the desired state reserves a device number, as it does for a container."""
+        return self._engine.has_reserved_numbers
+
+    async def wait_until_unreserved(self) -> None:
+        """Wait until the desired state reserves no device number."""
+        while self.has_reserved_numbers:
+            self._published.clear()
+            await self._published.wait()
 
     async def serve(self, ready: asyncio.Event | None = None) -> None:
         """Serve until cancelled, then close the engine. Raises SocketInUseError.
@@ -123,6 +135,7 @@ class Daemon:
 
     def _publish(self, observed: Observed) -> None:
         self._observed = observed
+        self._published.set()
         for connection in self._connections:
             connection.outdated.set()
 

@@ -62,7 +62,7 @@ _NO_COUNTS: dict[str, Any] = dict.fromkeys(("events", "frames", "losses", "reads
 class Engine:
     """Creates the mirrors of a desired state, and forwards the events of input nodes to them.
 
-    Only ``submit``, ``refresh``, ``ping`` and ``stop`` are thread-safe.
+    Only ``submit``, ``refresh``, ``ping``, ``stop`` and ``has_reserved_numbers`` are thread-safe.
 
     * ``phys_prefix`` identifies the mirrors: their phys is ``<prefix>/<address>/<index>``.
     * ``select`` decides which input nodes belong to a peripheral, by default from the addresses of
@@ -205,6 +205,11 @@ class Engine:
         """Apply a desired state from another thread; ``on_change`` gets the observed state."""
         self._inbox.append(desired)
         self._loop.wake()
+
+    @property
+    def has_reserved_numbers(self) -> bool:
+        """Whether the desired state reserves a device number. Can be read from any thread."""
+        return bool(self._desired.reserved or self._desired.reserved_joysticks)
 
     def refresh(self) -> None:
         """Call ``on_change`` if a counter has changed. Can be called from any thread."""

@@ -5,6 +5,10 @@
         +-------another relay connects--> the relay is killed and its descriptors are sent;
                                           if the other relay ends, the next one inherits them
 
+At SIGTERM, this process sends END_REQUEST to the relay, which may go on for a while so that another
+relay can take over. A relay that gets SIGTERM itself ends at once. A container runtime signals only
+this process, whereas systemd signals every process when the node shuts down (systemd.kill(5)).
+
 This process does nothing else, so that nothing can make it end. It imports as little as possible,
 because it runs on each node. It uses 5 MiB of private memory.
 """
@@ -29,6 +33,7 @@ DELAY = 1.0  # s; it doubles while relays keep ending soon
 _LONGEST_DELAY = 4.0  # s; pods get no input meanwhile
 _TIMEOUT = 10.0  # s for another relay to receive a descriptor
 _ENDING = (signal.SIGTERM, signal.SIGINT)
+END_REQUEST = signal.SIGUSR1  # its default action ends a relay that has no handler yet
 
 
 class Supervisor:
@@ -75,8 +80,12 @@ class Supervisor:
             self._child = 0
             if successor is not None:
                 self._hand_over(successor)
-            elif self._is_ending or not self._kept or (status > 0 and not self._has_started):
-                return 0 if self._is_ending else abs(status)
+            if self._is_ending:
+                return 0
+            if successor is not None:
+                _log("WARNING the other relay has ended; continuing")
+            elif not self._kept or (status > 0 and not self._has_started):
+                return abs(status)
             else:
                 _log(f"WARNING the relay ended with status {status}; restarting it")
                 self._pause(time.monotonic() - started)
@@ -97,12 +106,12 @@ class Supervisor:
         return self._relay(DescriptorStore(channel, self._kept))
 
     def _end(self) -> None:
-        """Handle SIGTERM: end the relay, and then this process."""
+        """Handle SIGTERM: ask the relay to end, and end this process after it."""
         self._is_ending = True
         if not self._child:
             raise SystemExit(0)
         with suppress(ProcessLookupError):  # `_wait` has just returned
-            os.kill(self._child, signal.SIGTERM)
+            os.kill(self._child, END_REQUEST)
 
     def _serve(self, channel: socket.socket) -> socket.socket | None:
         """Store the descriptors that the relay sends, until it ends or hangs or another connects.
@@ -171,6 +180,7 @@ class Supervisor:
         """Send all descriptors to another relay, and wait until that relay has ended.
 
         The duplicates stay here, so that a relay that fails at its start does not end any mirror.
+        After SIGTERM, this method does not wait.
         """
         _log("INFO another relay takes over")
         with successor, suppress(OSError):
@@ -178,9 +188,9 @@ class Supervisor:
             for name, kept in self._kept.items():
                 send(successor, name, kept)
             send(successor, "")
-            while successor.fileno() not in self._poll(None, successor.fileno()):
-                pass
-        _log("WARNING the other relay has ended; continuing")
+            while not self._is_ending:
+                if successor.fileno() in self._poll(None, successor.fileno()):
+                    return
 
 
 def _log(line: str) -> None:

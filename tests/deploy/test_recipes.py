@@ -1,12 +1,12 @@
 """The manual's recipes with a DeviceClass, typed as they stand there, with the real scheduler."""
 
+import json
+
 import pytest
 from bluetooth_operator.claims.parameters import Parameters
 from draplugin.parameters import combine
 
-from harness.cluster import standin
 from harness.cluster.client import DRY_RUN
-from harness.cluster.plugin import new_namespace
 from harness.pages import block, steps
 from harness.waiting import wait_until
 
@@ -43,13 +43,10 @@ def test_a_deployment_gets_a_dead_zone_and_then_a_larger_one(home, tmp_path):  #
         home.kubectl("delete", "deviceclass", "dead-zone", "--ignore-not-found")
 
 
-def test_one_gamepad_is_reserved_for_one_namespace(home, client, kubectl, plugin, tmp_path):  # noqa: F811
-    reserved = NAMES["hand"].upper().replace("-", ":")
-    device_class, move, forbid, give = (
-        text.replace("E4:17:D8:5C:01:22", reserved)
-        .replace("-n default", f"-n {home.namespace}")
-        .replace("-n kids", "")
-        for text in steps("docs/how-to/sharing.md", "Reserve one controller")
+def test_a_quota_keeps_a_namespace_from_a_reserved_gamepad(home, client, tmp_path):  # noqa: F811
+    device_class, move, forbid = (
+        text.replace("-n default", f"-n {home.namespace}")
+        for text in steps("docs/how-to/sharing.md", "Protect a reservation")
     )
     head = {"apiVersion": f"{DRIVER}/v1alpha1", "kind": "Peripheral"}
     home.apply(head | {"metadata": {"name": NAMES["hand"]}})
@@ -57,6 +54,10 @@ def test_one_gamepad_is_reserved_for_one_namespace(home, client, kubectl, plugin
     home.apply(workload("retroarch"))
     home.plugin("use", "deployment/retroarch", "--players=4")
     home.wait_for("hand", "friend")
+    reserve = block("docs/how-to/sharing.md", "Reserve one controller", containing="reservedFor")
+    type_commands(home, tmp_path, reserve.replace("e4-17-d8-5c-01-22", NAMES["hand"]))
+    assert home.items("peripherals")[0]["spec"]["reservedFor"] == "kids"
+    home.publish(on="hand friend", more={"hand": {"reservedFor": "kids"}})
     home.kubectl("apply", "-f", "-", stdin=device_class)
     try:
         type_commands(home, tmp_path, move + forbid)
@@ -65,29 +66,30 @@ def test_one_gamepad_is_reserved_for_one_namespace(home, client, kubectl, plugin
         request = {"name": "pad", "exactly": {"deviceClassName": "bluetooth-input"}}
         claim = {"metadata": {"name": "pad"}, "spec": {"devices": {"requests": [request]}}}
         client.post_until(lambda error: "exceeded quota" in str(error), claims, claim)
-        with new_namespace(kubectl.kubeconfig) as name, standin.kubelets(client, name):
-            kids = Home(client, kubectl, name, plugin)
-            kids.apply(workload("supertux"))
-            type_commands(kids, tmp_path, give)
-            kids.wait_for("hand")
-            kids.kubectl("delete", "deployments,pods", "--all")
-            kids.wait_for()
     finally:
         home.kubectl("delete", "deviceclass", "unreserved")
         home.kubectl("delete", "peripheral", NAMES["hand"])
 
 
-def test_the_templates_of_use_are_created_again_after_an_update_of_kubernetes(home, tmp_path):  # noqa: F811
-    commands = block("docs/start/older-kubernetes.md", "After you have", containing="delete")
+def test_doctor_and_use_repair_a_template_that_has_lost_its_tolerations(home):  # noqa: F811
     home.publish(on="hand")
     home.apply(workload("retroarch"))
     home.plugin("use", "deployment/retroarch", "--players=4")
+    (stored,) = home.items("resourceclaimtemplates")
+    for option in stored["spec"]["spec"]["devices"]["requests"][0]["firstAvailable"]:
+        option.pop("tolerations", None)  # as 1.35 stores it without device taints
+    del stored["metadata"]["resourceVersion"], stored["metadata"]["uid"]
+    home.kubectl("replace", "--force", "-f=-", stdin=json.dumps(stored))
+    home.kubectl("rollout", "restart", "deployment/retroarch")
 
-    def uids():
-        kinds = "resourceclaimtemplates,resourceclaims"
-        return {item["metadata"]["uid"] for item in home.items(kinds)}
+    def tolerating():
+        claims = home.items("resourceclaims")
+        return ["tolerations" in json.dumps(claim["spec"]) for claim in claims]
 
-    before = uids()
-    type_commands(home, tmp_path, commands.replace(" -l ", f" -n {home.namespace} -l "))
-    wait_until(uids, "a new template and claim", accept=lambda now: len(now - before) == 2)
+    wait_until(tolerating, "a claim without tolerations", accept=[False].__eq__)
     home.wait_for("hand")
+    if home.has_taints():
+        home.follow(home.doctor("lost its tolerations"))
+        assert tolerating() == [True]
+    assert not [found for found in home.findings() if "tolerations" in found["text"]]
+    assert "Nothing has to be changed" in home.plugin("use", "retroarch", "--players=4")

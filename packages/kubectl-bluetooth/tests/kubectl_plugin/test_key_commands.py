@@ -459,6 +459,21 @@ def test_an_unpaired_device_returns_blocked(
     assert (f"unblock {PAD}" in capsys.readouterr().out) is blocks
 
 
+@pytest.mark.parametrize(
+    ("present", "expected"), [(None, "work"), ({}, "work"), ({"reservedFor": "kids"}, "kids")]
+)
+def test_a_reservation_is_restored_unless_there_is_a_newer_one(
+    cluster, saved, restore_of, present, expected
+):
+    items = saved(FIRST, *device(reservedFor="work"))
+    if present is not None:
+        edited, key = device(**present)
+        edited["metadata"]["generation"] = 2
+        cluster.add(FIRST, edited, key)
+    restore_of(items, User("y"))
+    assert cluster.objects[PAD]["spec"]["reservedFor"] == expected
+
+
 def test_a_device_that_was_unpaired_after_a_move_returns_blocked(cluster, saved, restore_of):
     items = saved(FIRST, *device())
     cluster.add(SECOND)

@@ -54,7 +54,7 @@ def test_use_says_it_below_its_plan():
     cluster = household("red", game=stopped())
     program = program_of(cluster, GAME)
     (container,) = program.item["spec"]["template"]["spec"]["containers"]
-    goal = command._Goal(program.item, program.templates[0], container, False, (), "")
+    goal = command._Goal(program.item, program.templates[0], container, False, (), {}, ())
     pod = operator("bluetooth-operator:0.4.0")
     cluster = replace(cluster, pods={"bluetooth-system/operator": pod})
     assert too_old([pod]) in command._notes(cluster, program, goal)

@@ -1,12 +1,13 @@
 """What `use` and doctor do about a privileged container, and about SDL's variable in it."""
 
 import pytest
-from kubectl_bluetooth.commands.use import hidapi_variable
+from kubectl_bluetooth.commands.use import environment
 from kubectl_bluetooth.model.claims.template import Requirements, template
 from kubectl_bluetooth.model.cluster import devices_of
 from kubectl_bluetooth.model.diagnosis import privilege
-from kubectl_bluetooth.model.diagnosis.privilege import ADDED, HIDAPI, HIDAPI_OFF
+from kubectl_bluetooth.model.diagnosis.privilege import HIDAPI
 from kubectl_bluetooth.model.programs import Program
+from kubectl_bluetooth.model.variables import SDL
 
 from .conftest import RecordedKubectl, refused
 from .test_diagnosis import GAME, PAD, TV, UDEV, cluster_with, workload_with
@@ -27,7 +28,7 @@ def test_a_value_from_a_config_map_belongs_to_the_user(answer, is_set):
     item = workload_with(envFrom=[{"prefix": "SDL_JOYSTICK_", "configMapRef": {"name": "sdl"}}])
     (container,) = item["spec"]["template"]["spec"]["containers"]
     kubectl = RecordedKubectl({"get configmaps sdl": answer})
-    assert hidapi_variable.is_set_by_user(kubectl, item, container) == is_set
+    assert environment.is_set_by_user(kubectl, item, container, SDL) == is_set
 
 
 OWN_CLAIM = {"requests": [{"name": "a", "exactly": {"deviceClassName": "bluetooth-input"}}]}
@@ -35,19 +36,19 @@ GAMEPADS, WITH_HIDRAW, REMOTE = (
     devices_of(template(GAME, Requirements(**wish)))
     for wish in ({}, {"hidraw": True}, {"preset": "kiosk"})
 )
-MARKED = {"annotations": {ADDED: "game"}}
+MARKED = {"annotations": {SDL.annotation: "game"}}
 ACCESS = "can still read every device"
 WARNINGS = {
     "unprivileged": (workload_with(), GAMEPADS, []),
     "a hand-written claim": (workload_with(**PRIVILEGED), OWN_CLAIM, ["at its first sleep", ACCESS]),
     "a ConfigMap": (workload_with(envFrom=[{"configMapRef": {"name": "sdl"}}], **PRIVILEGED), GAMEPADS, ["unless its ConfigMap", ACCESS]),
-    "with the variable": (workload_with(env=[HIDAPI_OFF], **PRIVILEGED), GAMEPADS, [ACCESS]),
+    "with the variable": (workload_with(env=[SDL.entry], **PRIVILEGED), GAMEPADS, [ACCESS]),
     "a value of the user": (workload_with(env=[ON], **PRIVILEGED), GAMEPADS, [ACCESS]),
     "only a remote": (workload_with(**PRIVILEGED), REMOTE, [ACCESS]),
     "hidraw": (workload_with(**PRIVILEGED), WITH_HIDRAW, ["arrives twice", ACCESS]),
-    "hidraw and the variable": (workload_with(env=[HIDAPI_OFF]), WITH_HIDRAW, ["gets no gyro"]),
-    "a leftover": (workload_with(env=[HIDAPI_OFF], metadata=MARKED), GAMEPADS, ["no longer privileged"]),
-    "the user's own variable": (workload_with(env=[HIDAPI_OFF]), GAMEPADS, []),
+    "hidraw and the variable": (workload_with(env=[SDL.entry]), WITH_HIDRAW, ["gets no gyro"]),
+    "a leftover": (workload_with(env=[SDL.entry], metadata=MARKED), GAMEPADS, ["no longer privileged"]),
+    "the user's own variable": (workload_with(env=[SDL.entry]), GAMEPADS, []),
     "the node's udev": (workload_with(UDEV, env=[ON], **PRIVILEGED), OWN_CLAIM, ["player 1", ACCESS]),
 }  # fmt: skip
 

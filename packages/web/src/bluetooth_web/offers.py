@@ -64,11 +64,7 @@ def play_offer(program: Program) -> Offer:
     found = forecast(program.objects, program.known)
     turn = to_play(program.objects, found, may_patch=program.may_restart)
     if found.obstacle is not None:
-        refusal = (
-            f"{program.name} cannot get its controllers. One of them is missing or has a problem,"
-            " or this page is not allowed to close the program that has it."
-        )
-        return Offer(program, turn, refusal)
+        return Offer(program, turn, f"{program.name} cannot get its controllers. {_cause(program)}")
     return Offer(program, turn, _refusal(program, turn), _is_unsure(program, found))
 
 
@@ -90,6 +86,21 @@ def restart_offer(program: Program, controller: Controller) -> Offer | None:
 def restart_offers(programs: Iterable[Program], controller: Controller) -> list[Offer]:
     """Return the restarts that help with a controller, including those that the page refuses."""
     return list(filter(None, (restart_offer(program, controller) for program in programs)))
+
+
+def _cause(program: Program) -> str:
+    """Return a sentence that says why a program cannot get its controllers."""
+    objects = program.objects
+    shared = [name for name in objects.peripherals if objects.paired(name).belongs_to_node]
+    if forecast(objects.without_sharing(shared), program.known).obstacle is None:
+        return "Its keyboard types on the computer itself, so no program gets it."
+    unreserved = objects.with_reservations(objects.peripherals, program.workload.namespace)
+    if forecast(unreserved, program.known).obstacle is None:
+        return "One of them is reserved for other programs, and this page may not change that."
+    return (
+        "One of them is missing or has a problem, or this page is not allowed to close the program"
+        " that has it."
+    )
 
 
 def _is_unsure(program: Program, found: Forecast) -> bool:

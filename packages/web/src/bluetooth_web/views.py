@@ -106,6 +106,9 @@ class Controller:
     # Whether another device goes by this device's alias.
     is_name_taken: bool = False
     is_connected_by_cable: bool = False
+    # Whether it is a keyboard of the node, which no program gets.
+    belongs_to_node: bool = False
+    reserved_for: str = ""
 
     @classmethod
     def all_of(cls, items: Iterable[Object], now: float) -> list[Controller]:
@@ -129,6 +132,7 @@ class Controller:
         seen = known.last_connected_at
         look = "attention" if known.advice or known.is_deleted else "quiet"
         workloads = tuple(user.partition("/")[2] for user in known.users)
+        is_unavailable = known.advice or known.is_deleted or known.belongs_to_node
         return cls(
             name=known.name,
             label=known.label,
@@ -147,9 +151,11 @@ class Controller:
             pods=known.pods,
             own_name=known.own_name,
             player=known.player,
-            is_free=bool(known.inputs) and not (known.claims or known.advice or known.is_deleted),
+            is_free=bool(known.inputs) and not (known.claims or is_unavailable),
             can_switch_off=known.state == "connected" and not known.is_shared,
             is_connected_by_cable=known.is_connected_by_cable,
+            belongs_to_node=known.belongs_to_node,
+            reserved_for=known.reserved_for,
         )
 
 

@@ -12,6 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from ..model.cluster import Cluster, Workload, key_of
 from ..model.objects import GROUP, PERIPHERALS
+from ..model.ownership import RESERVATION_POLICY, RESERVED_FOR
 from .kubectl import Kubectl, KubectlError, Object
 
 CLAIMS, TEMPLATES, CLASSES, SLICES = (
@@ -45,6 +46,8 @@ def read(kubectl: Kubectl, namespace: str = "") -> Cluster:
             reading = pool.submit(_taint_rules, kubectl)
             events = _items(kubectl, namespace, *_EVENTS)
             rules = reading.result()
+    specs = (item.get("spec") or {} for item in by_kind["Peripheral"].values())
+    has_reservations = any(spec.get(RESERVED_FOR) for spec in specs)
     kinds = ("Deployment", "StatefulSet", "DaemonSet")
     return Cluster(
         pods=by_kind["Pod"],
@@ -57,7 +60,18 @@ def read(kubectl: Kubectl, namespace: str = "") -> Cluster:
         nodes=by_kind["Node"],
         events={key_of(item): item for item in events},
         taint_rules={key_of(item): item for item in rules},
+        has_reservation_policy=_has_reservation_policy(kubectl) if has_reservations else None,
     )
+
+
+def _has_reservation_policy(kubectl: Kubectl) -> bool | None:
+    """Return whether the admission policy for reservations is bound, or None if that is hidden."""
+    try:
+        kubectl.get("mutatingadmissionpolicybindings", RESERVATION_POLICY)
+    except KubectlError as error:
+        # kubectl gives no reason if the cluster lacks the kind.
+        return None if error.reason == "Forbidden" else False
+    return True
 
 
 def _waits_with_claim(pod: Object) -> bool:

@@ -9,6 +9,7 @@ from collections.abc import Callable, Sequence
 from ..model.cluster import Cluster, Workload, annotations_of
 from ..model.forecast.turn import (
     Move,
+    Reserve,
     Restart,
     Start,
     Stop,
@@ -24,7 +25,7 @@ from ..model.text import readable
 from ..model.volumes import volume_loss
 from ..problem import UNFINISHED, Problem
 from ..terminal import Terminal
-from . import read_cluster, rollout
+from . import read_cluster, reservations, rollout
 from .kubectl import Kubectl, KubectlError, Object
 
 # The shortest time for which a command waits until the pods of the stopped workloads have ended.
@@ -109,6 +110,8 @@ def run(
             case Stop(workload, replicas):
                 _remember(kubectl, terminal, now, workload, replicas)
                 _scale(kubectl, workload, 0)
+            case Reserve():
+                reservations.write(kubectl, move)
             case Wait():
                 _wait(kubectl, terminal, move, max(timeout, _STOP_TIMEOUT))
             case Start(workload, replicas):

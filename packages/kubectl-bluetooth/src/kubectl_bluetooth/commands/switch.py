@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
-from ..cluster import read_cluster, rollout, turns
+from ..cluster import read_cluster, reservations, rollout, turns
 from ..cluster.kubectl import Kubectl, KubectlError, Object
 from ..cluster.workload_lookup import workload_and_devices
 from ..model.cluster import Cluster, Workload
-from ..model.forecast.forecast import forecast
+from ..model.forecast import handover
 from ..model.forecast.missing_names import advice_without_missing
 from ..model.forecast.placement import command_to_keep
-from ..model.forecast.turn import Start, Turn, notes, to_go_back, to_play
+from ..model.forecast.turn import Reserve, Restart, Start, Turn, notes, to_go_back, to_play
 from ..model.programs import allocated_to, our_claims, program_of
 from ..model.text import readable
 from ..problem import OK, UNFINISHED, USAGE, Problem
@@ -45,6 +45,9 @@ def switch(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     workload = Workload.of(item)
     now = read_cluster.read(kubectl, workload.namespace).with_workload(item)
     turn = _plan(kubectl, terminal, now, workload, force=options.force)
+    planned = _reservations(now, turn)
+    # The reservations come first, so that no other namespace takes a keyboard that becomes free.
+    turn = replace(turn, moves=[*reservations.permitted(kubectl, terminal, planned), *turn.moves])
     steps.show_texts(terminal, [*map(str, turn.moves)], notes(now, turn))
     if options.dry_run:
         terminal.say(steps.DRY_RUN)
@@ -55,6 +58,8 @@ def switch(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     try:
         is_new = turns.run(kubectl, terminal, now, turn.moves, options.timeout)
         if _plays(kubectl, terminal, turn, is_new, options.timeout):
+            if options.timeout:
+                reservations.correct(kubectl, terminal, now, workload, planned)
             return OK
     except (KubectlError, Problem) as error:
         terminal.say(str(error))
@@ -72,7 +77,7 @@ def _plan(
     program = program_of(now, workload)
     if not any(our_claims(now, program.model_pod)):
         raise Problem(f"{workload} has no claim for controllers. Add one:\n    {workload.use}")
-    found = forecast(now, program)
+    found = handover.forecast_with_handover(now, program)
     if found.obstacle is not None:
         command = found.obstacle.command and f"    {found.obstacle.command}"
         lines = (readable(found.obstacle.text), command, *advice_without_missing(now, program))
@@ -86,6 +91,18 @@ def _plan(
         raise Problem(f"{objection} {_UNCHANGED} To switch anyway, add --force.", UNFINISHED)
     turns.try_rights(kubectl, now, turn)
     return turn
+
+
+def _reservations(now: Cluster, turn: Turn) -> list[Reserve]:
+    """Return the steps that reserve the keyboards which a workload is going to have.
+
+    A workload with a claim of the user's own only takes over reservations that exist already.
+    """
+    program = program_of(now, turn.workload)
+    is_started = any(isinstance(move, Start | Restart) for move in turn.moves)
+    kept = [] if is_started else allocated_to(now, program)
+    steps = handover.reservations(now, turn.workload.namespace, kept or turn.outcome.controllers)
+    return [step for step in steps if step.is_handover or program.templates]
 
 
 def _plays(

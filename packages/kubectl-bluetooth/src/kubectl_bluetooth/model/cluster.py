@@ -19,6 +19,7 @@ from typing import Any, NamedTuple
 
 from .finding import Finding
 from .objects import GROUP, Object, Peripheral, address_of
+from .ownership import NOT_SHARED, RESERVED_FOR, kept_by_node
 from .verdict import verdict
 from .workloads import LABEL
 
@@ -26,6 +27,7 @@ from .workloads import LABEL
 CONTAINER_ANNOTATION = f"{GROUP}/container"
 # The longest value of a device attribute in a ResourceSlice, in bytes.
 MAX_NAME = 64
+_NO_INPUT_NODE = f"{GROUP}/no-input-node"
 
 
 class Workload(NamedTuple):
@@ -159,6 +161,15 @@ class Controller:
         """Whether the controller is connected. A media bus counts as connected."""
         return self.attributes.get("connected") is not False
 
+    @property
+    def reserved_for(self) -> str:
+        """The only namespace whose pods may get the controller; empty if any namespace may."""
+        return str(self.attributes.get(RESERVED_FOR, ""))
+
+    def is_kept_from(self, namespace: str) -> bool:
+        """Return whether the controller is reserved for a namespace other than this one."""
+        return self.reserved_for not in ("", namespace)
+
 
 @dataclass(frozen=True)
 class Cluster:
@@ -189,6 +200,9 @@ class Cluster:
     now: float = field(default_factory=time.time)
     # The workloads that can be read, but that the web page may not stop.
     fixed: Collection[Workload] = ()
+    # Whether an admission policy keeps claims from the devices of other namespaces. None if that is
+    # unknown, or if no device is reserved.
+    has_reservation_policy: bool | None = None
 
     @classmethod
     def partial(
@@ -293,11 +307,13 @@ class Cluster:
         return Peripheral.parse(self.peripherals.get(name, {"metadata": {"name": name}}))
 
     def fault_of(self, controller: Controller) -> Finding | None:
-        """Return a finding if a controller's Peripheral is blocked or not ready, otherwise None."""
+        """Return a finding if a controller's Peripheral keeps it from pods, otherwise None."""
         known = self.paired(controller.name)
         if known.is_blocked:
             unblock = f"kubectl bluetooth unblock {known.address}"
             return Finding("problem", f"{controller} is blocked.", unblock)
+        if known.belongs_to_node:
+            return kept_by_node(known)
         if known.ready.status == "False":
             command = f"kubectl describe peripheral {controller.name}"
             if known.ready.reason == "KeyMissing":
@@ -350,6 +366,33 @@ class Cluster:
             for key, found in changed.slices.items()
         }
         return replace(self, slices=slices)
+
+    def with_reservations(self, names: Collection[str], namespace: str) -> Cluster:
+        """Return a copy of this cluster whose slices reserve these devices for a namespace."""
+        changed = self
+        for name in names:
+            changed = changed.with_attribute(RESERVED_FOR, namespace, name)
+        return changed
+
+    def without_sharing(self, names: Collection[str]) -> Cluster:
+        """Return a copy of this cluster in which these keyboards of the node belong to pods."""
+
+        def for_pods(device: Object) -> Object:
+            known = self.paired(device["name"])
+            if known.name not in names or known.is_blocked or known.is_deleted:
+                return device
+            attributes = dict(device.get("attributes", {}))
+            attributes.pop("unavailable", None)
+            if known.input_kind:  # without device taints, the operator hides the kind
+                attributes["inputKind"] = {"value": known.input_kind}
+            taints = [taint for taint in device.get("taints", ()) if taint["key"] != _NO_INPUT_NODE]
+            return {**device, "attributes": attributes, "taints": taints}
+
+        peripherals = {
+            name: {**item, "spec": item["spec"] | NOT_SHARED} if name in names else item
+            for name, item in self.peripherals.items()
+        }
+        return replace(self._with_devices(for_pods), peripherals=peripherals)
 
     def without_device(self, name: str) -> Cluster:
         """Return a copy of this cluster whose ResourceSlices do not list a device."""
@@ -561,6 +604,8 @@ def _device_of(known: Peripheral) -> Object:
         **({"name": name} if name else {}),
         "connected": known.connected.status == "True",
         **({"input": True} if known.has_input else {}),
+        **({RESERVED_FOR: known.reserved_for} if known.reserved_for else {}),
+        **({"unavailable": "sharedWithNode"} if known.belongs_to_node else {}),
         **({"unavailable": "blocked"} if known.is_blocked else {}),
         **({"unavailable": "unpairing"} if known.is_deleted else {}),
         **({"inputKind": known.input_kind} if known.input_kind else {}),

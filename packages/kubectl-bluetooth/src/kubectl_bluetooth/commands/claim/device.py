@@ -9,6 +9,7 @@ from ...cluster.claim_output import print_yaml
 from ...cluster.kubectl import Kubectl
 from ...model.claims import speakers
 from ...model.claims.single_claim import DEVICE_CLASS, NO_INPUT, claim, first_request
+from ...model.ownership import about_node_keyboard
 from ...problem import OK
 from ...terminal import Terminal
 from ...terminal.output import write
@@ -36,6 +37,8 @@ def print_claim(
         terminal.say(speakers.ADVICE)
     elif not found.has_input:
         terminal.say(NO_INPUT)
+    elif found.belongs_to_node:
+        terminal.say(about_node_keyboard(found))
     manifest = claim(found, name, template, kubectl.namespace, more, is_speaker)
     if class_name != DEVICE_CLASS:
         first_request(manifest)["exactly"]["deviceClassName"] = class_name

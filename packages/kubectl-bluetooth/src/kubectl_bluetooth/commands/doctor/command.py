@@ -9,9 +9,11 @@ from __future__ import annotations
 
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, replace
+from functools import partial
 
 from ...cluster import read_cluster
 from ...cluster.kubectl import Kubectl, KubectlError, Object
+from ...cluster.taints import has_taints
 from ...model.finding import Finding, Unchecked
 from ...model.objects import PERIPHERALS, Peripheral
 from ...model.operator_release import too_old
@@ -25,6 +27,7 @@ from .nodes import on_node, running_operators
 from .page import findings as of_the_page
 from .summary import summary
 from .workloads import findings as of_workloads
+from .workloads import without_tolerations
 
 _STYLES = {"ok": "green", "problem": "bold red", "warning": "yellow", "not visible here": "dim"}
 
@@ -87,9 +90,10 @@ def _workloads(kubectl: Kubectl, operators: list[Object]) -> list[Finding]:
     """Read the cluster, and return the findings about the workloads that use controllers."""
     try:
         cluster = read_cluster.read(kubectl, kubectl.namespace)
+        evicted = list(without_tolerations(cluster, partial(has_taints, kubectl)))
     except KubectlError as error:
         return [Unchecked.of("Pods and their claims", error)]
-    return [*of_workloads(cluster), *host_bus.findings(cluster, operators)]
+    return [*of_workloads(cluster), *evicted, *host_bus.findings(cluster, operators)]
 
 
 def _print(terminal: Terminal, findings: list[Finding]) -> None:

@@ -29,6 +29,13 @@ def findings(peripherals: Sequence[Peripheral], served: Collection[str] | None) 
 def _description(known: Peripheral) -> str:
     if not known.has_input:
         return f"{known} is paired. It is not an input device."
+    if known.belongs_to_node:
+        return f"{known} is {known.state}, and only the node has it. No pod can get it."
+    reservation = f" It is reserved for the namespace {known.reserved_for}."
+    return _state_and_users(known) + (reservation if known.reserved_for else "")
+
+
+def _state_and_users(known: Peripheral) -> str:
     if known.users:
         player = f" as player {known.player}" if known.player else ""
         return f"{known} is {known.state}, and {', '.join(known.users)} has it{player}."
@@ -41,7 +48,8 @@ def _command(known: Peripheral) -> str:
     if known.connected.status != "True" or not known.inputs or known.users or known.is_shared:
         return ""
     selection = "--players 4" if known.is_gamepad else known.address
-    return f"kubectl bluetooth use deployment/NAME {selection}"
+    place = f" -n {known.reserved_for}" if known.reserved_for else ""
+    return f"kubectl bluetooth use deployment/NAME {selection}{place}"
 
 
 def without_claim(cluster: Cluster) -> Iterator[Finding]:

@@ -3,18 +3,21 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from ...cluster.kubectl import Object
+from ...model.claims import tolerations
 from ...model.claims.selection import Selection
 from ...model.cluster import Cluster, devices_of, results
 from ...model.diagnosis import privilege
 from ...model.diagnosis.checks import about, collisions_in, diagnose, how_to_remove, use_again
 from ...model.finding import Finding
 from ...model.forecast.forecast import forecast
+from ...model.forecast.handover import missing_reservations
 from ...model.forecast.shortage import RECREATE, is_rolling
 from ...model.forecast.turn import notes_on_tools, to_stop_rivals
 from ...model.objects import GROUP
+from ...model.ownership import reservation_command
 from ...model.programs import (
     Program,
     allocated_to,
@@ -89,6 +92,36 @@ def _warnings(cluster: Cluster, program: Program) -> Iterator[Finding]:
                 )
     yield from _without_joydev(cluster, program)
     yield from _about_rivals(cluster, program)
+    for step in missing_reservations(cluster, program):
+        text = (
+            f"Its keyboard {step.controller} is not reserved, so a pod of another namespace can get"
+            " it during a restart, and read what is typed. This reserves it:"
+        )
+        yield Finding("warning", text, reservation_command(step.controller.name, step.namespace))
+
+
+def without_tolerations(
+    cluster: Cluster, has_taints: Callable[[str], bool | None]
+) -> Iterator[Finding]:
+    """Yield a problem for each workload of `use` whose pod is deleted when its controller sleeps.
+
+    `has_taints` takes a namespace, and is called only if tolerations are missing.
+    """
+    damaged = [
+        program
+        for program in programs(cluster)
+        if program.templates and program.item is not None
+        if not tolerations.are_stored(program.templates[0])
+        or not tolerations.are_allocated(cluster, program)
+    ]
+    if not damaged or not has_taints(damaged[0].workload.namespace):
+        return
+    text = (
+        "Its claim lost its tolerations while the cluster had no device taints, so its pod is"
+        " deleted when a controller sleeps. This repairs the claim, and restarts the workload:"
+    )
+    for program in damaged:
+        yield about(program.workload, Finding("problem", text, use_again(program)))
 
 
 def _about_rivals(cluster: Cluster, program: Program) -> Iterator[Finding]:

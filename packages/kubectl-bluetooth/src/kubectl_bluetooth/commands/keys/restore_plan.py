@@ -19,6 +19,7 @@ from typing import Literal
 from ...cluster import stored_keys
 from ...cluster.kubectl import Object
 from ...cluster.stored_keys import BLOCKED, Objects
+from ...model.ownership import RESERVED_FOR
 from ...model.text import readable
 from .key_comparison import has_same_key
 from .replacement import Replacement
@@ -30,9 +31,9 @@ _WHAT = {
     "identity": "the identity key of radio {}",
     "spec": "the settings of {}",
 }
-# The fields of a Peripheral that a restore may always set. `trusted` has its own rule. Every other
-# field, such as useCable or sharedWithNode, decides who can send or read the device's input.
-_PREFERENCES = ("alias", "idleTimeoutSeconds", "inputKind", "trusted")
+# The fields of a Peripheral that a restore may always set. `trusted` and `reservedFor` have their
+# own rules. Every other field, such as useCable or sharedWithNode, gives access to the device.
+_PREFERENCES = ("alias", "idleTimeoutSeconds", "inputKind", "trusted", RESERVED_FOR)
 
 
 @dataclass(frozen=True)
@@ -201,8 +202,8 @@ def _object(saved: Object, present: Object | None) -> Iterator[Write | str]:
     """Yield the step that creates or updates an Adapter or a Peripheral from its backup.
 
     The fields of the saved spec overwrite the present values, except that a blocked device stays
-    blocked, which yields a note. Labels and annotations are only added. No step is yielded if
-    nothing differs.
+    blocked, and a reserved device keeps its namespace. Both yield a note. Labels and annotations
+    are only added. No step is yielded if nothing differs.
     """
     kind = saved["kind"]
     name = saved["metadata"]["name"]
@@ -214,6 +215,9 @@ def _object(saved: Object, present: Object | None) -> Iterator[Write | str]:
     if changed.get("trusted") and stored_keys.is_blocked(present, None):
         del changed["trusted"]
         yield f"{name} stays blocked, although the backup trusts it."
+    if RESERVED_FOR in changed and (owner := spec.get(RESERVED_FOR)):
+        del changed[RESERVED_FOR]
+        yield f"{name} stays reserved for the namespace {owner}, unlike in the backup."
     metadata = {}
     for part in ("labels", "annotations"):
         own = stored_keys.marks(present, part)

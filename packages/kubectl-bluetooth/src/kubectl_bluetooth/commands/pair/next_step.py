@@ -17,6 +17,7 @@ from ...model.forecast.forecast import Forecast, forecast
 from ...model.forecast.shortage import wants
 from ...model.forecast.turn import Turn, advice, notes, to_restart
 from ...model.objects import Peripheral
+from ...model.ownership import about_node_keyboard
 from ...model.programs import Program, allocated_to, program_of, programs
 from ...model.text import readable
 from ...problem import OK, UNFINISHED, Problem
@@ -62,6 +63,9 @@ def suggest_next_step(
     offers to restart that workload. Otherwise it prints the commands to run, or the workload that
     already uses the device.
     """
+    if paired.belongs_to_node:
+        terminal.say(about_node_keyboard(paired))
+        return OK
     cluster = read_cluster.read_if_used(kubectl)
     controller = cluster.controller(paired.name)
     if controller is not None and controller.claim:
@@ -107,12 +111,14 @@ def _agrees(kubectl: Kubectl, terminal: Terminal, now: Cluster, turn: Turn) -> b
 
 def commands_for(paired: Peripheral, namespace: str) -> tuple[list[str], list[str]]:
     """Return two lists of instructions: how to give a device to a Deployment, and to one pod."""
+    namespace = paired.reserved_for or namespace
     place = f" -n {shlex.quote(namespace)}" if namespace else ""
     selection = "--players 4" if paired.is_gamepad else paired.address
     return [
         "To give it to a Deployment, run this with its name:",
         f"kubectl bluetooth use deployment/NAME {selection}{place}",
     ], [
+        *([about_node_keyboard(paired)] if paired.belongs_to_node else []),
         "To create the claim for a single pod, run:",
         f"kubectl bluetooth claim {paired.address}{place} | kubectl apply -f -",
     ]

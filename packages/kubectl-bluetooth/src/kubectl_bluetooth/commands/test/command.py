@@ -20,6 +20,7 @@ from ...model.claims.hidraw_parameters import HIDRAW, WHICH_DEVICES
 from ...model.claims.single_claim import NO_INPUT
 from ...model.cluster import Cluster, Workload, key_of
 from ...model.objects import GROUP, PERIPHERALS, Peripheral
+from ...model.ownership import about_node_keyboard
 from ...model.text import readable
 from ...model.volumes import volume_loss
 from ...problem import OK, UNFINISHED, Problem
@@ -61,6 +62,7 @@ def try_device(
     if problem := obstacle(device):
         refusal = (f"{device.label} cannot be tested. {problem}", *_how_to_stop(kubectl, device))
         raise Problem("\n".join(refusal), UNFINISHED)
+    kubectl = _in_allowed_namespace(kubectl, terminal, device)
     if hidraw and _lacks_hidraw(kubectl, device):
         message = f"{device.label} does not have the attribute hidraw. {WHICH_DEVICES}"
         raise Problem(f"{message} To test its buttons, leave out --hidraw.", UNFINISHED)
@@ -114,9 +116,22 @@ def obstacle(device: Peripheral) -> str:
     """Return the reason why a new pod cannot get the device, or an empty string if it can."""
     if not device.has_input:
         return NO_INPUT
+    if device.belongs_to_node:
+        return about_node_keyboard(device)
     if device.users:
         return f"It is in use by {', '.join(device.users)}. Stop that first."
     return device.advice or device.ready.message if device.ready.status == "False" else ""
+
+
+def _in_allowed_namespace(kubectl: Kubectl, terminal: Terminal, device: Peripheral) -> Kubectl:
+    """Return a kubectl for a namespace whose pods may read a device, or raise Problem."""
+    if device.reserved_for in ("", kubectl.namespace):
+        return kubectl
+    text = f"{device.label} is reserved for the namespace {device.reserved_for}"
+    if kubectl.namespace:
+        raise Problem(f"{text}. To test it, use -n {device.reserved_for}.", UNFINISHED)
+    terminal.say(f"{text}, so the test runs there.")
+    return kubectl.with_namespace(device.reserved_for)
 
 
 def _lacks_hidraw(kubectl: Kubectl, device: Peripheral) -> bool:

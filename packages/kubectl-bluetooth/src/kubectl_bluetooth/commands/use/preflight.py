@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Sequence
 from dataclasses import replace
 
 from ...cluster import turns
-from ...cluster.kubectl import Kubectl, KubectlError, Object
+from ...cluster.kubectl import Kubectl, Object
+from ...cluster.taints import has_taints
 from ...model.claims import single_claim
 from ...model.cluster import Cluster, devices_of
 from ...model.diagnosis.waiting import in_use
 from ...model.finding import Finding
-from ...model.forecast.forecast import Forecast, forecast
+from ...model.forecast.forecast import Forecast
+from ...model.forecast.handover import forecast_with_handover
 from ...model.forecast.turn import Move, Stop, notes_on_tools, stopped_by, to_play, to_stop_rivals
 from ...model.programs import Program
 from ...model.text import readable
@@ -31,7 +32,7 @@ _NO_TAINTS = (
 def forecast_with(now: Cluster, program: Program, template: Object) -> Forecast:
     """Forecast the next start of a workload with a claim from `template`."""
     classes = {single_claim.DEVICE_CLASS: single_claim.device_class(), **now.classes}
-    return forecast(replace(now, classes=classes), program, devices_of(template))
+    return forecast_with_handover(replace(now, classes=classes), program, devices_of(template))
 
 
 def check(
@@ -134,23 +135,7 @@ def _refusal(cause: Finding) -> Problem:
     return Problem("\n".join(filter(None, lines)), UNFINISHED)
 
 
-def refuse_without_taints(kubectl: Kubectl, template: Object) -> None:
-    """Raise Problem if the cluster would never evict a pod whose toleration has run out.
-
-    Without the feature gate DRADeviceTaints, Kubernetes 1.35 and newer drop the tolerations of a
-    template, which a dry run shows. 1.34 keeps them, but evicts wrongly with that gate, so the gate
-    has to be off there (kubernetes #132927 and #134434). The dry run is skipped if it is forbidden.
-    """
-    server = json.loads(kubectl.run("version", "--output=json"))["serverVersion"]
-    if (int(server["major"]), int(server["minor"].rstrip("+"))) < (1, 35):
-        raise Problem(_NO_TAINTS, UNFINISHED)
-    probe = {**template, "metadata": {"generateName": "probe-"}}
-    options = ("--dry-run=server", "--filename=-", "--output=json", "--validate=false")
-    try:
-        stored = kubectl.run("create", *options, stdin=json.dumps(probe))
-    except KubectlError as error:
-        if error.reason != "Forbidden":
-            raise
-        return
-    if "tolerationSeconds" not in json.dumps(json.loads(stored)["spec"]):
+def refuse_without_taints(kubectl: Kubectl, namespace: str) -> None:
+    """Raise Problem if the cluster would never evict a pod whose toleration has run out."""
+    if has_taints(kubectl, namespace) is False:
         raise Problem(_NO_TAINTS, UNFINISHED)

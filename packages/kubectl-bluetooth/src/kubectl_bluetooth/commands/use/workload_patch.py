@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from contextlib import suppress
+from datetime import UTC, datetime
 from functools import reduce
 
 from ...cluster.kubectl import Object
@@ -28,7 +29,7 @@ def _merged(first: Object, second: Object) -> Object:
         if key in FIELDS:
             by_name = {container["name"]: container for container in first.get(key, ())}
             by_name |= {
-                container["name"]: by_name.get(container["name"], {}) | container
+                container["name"]: _merged_container(by_name.get(container["name"], {}), container)
                 for container in change
             }
             result[key] = list(by_name.values())
@@ -39,12 +40,24 @@ def _merged(first: Object, second: Object) -> Object:
     return result
 
 
+def _merged_container(first: Object, second: Object) -> Object:
+    variables = [*first.get("env", ()), *second.get("env", ())]
+    return first | second | ({"env": variables} if variables else {})
+
+
+def restarting() -> Object:
+    """Return the patch that replaces the pods of a workload, as `kubectl rollout restart` does."""
+    annotations = {"kubectl.kubernetes.io/restartedAt": datetime.now(UTC).isoformat()}
+    return {"spec": {"template": {"metadata": {"annotations": annotations}}}}
+
+
 def changes_claims(patch: Object) -> bool:
     """Return whether a patch changes the claims of the pods, or the annotation for a claim."""
     pod = patch.get("spec", {}).get("template", {})
     spec = pod.get("spec", {})
     in_container = any("resources" in found for field in FIELDS for found in spec.get(field, ()))
-    return "metadata" in pod or "resourceClaims" in spec or in_container
+    is_annotated = not {CLAIM_ANNOTATION, CONTAINER_ANNOTATION}.isdisjoint(annotations_of(pod))
+    return is_annotated or "resourceClaims" in spec or in_container
 
 
 def patch_to_add_claim(

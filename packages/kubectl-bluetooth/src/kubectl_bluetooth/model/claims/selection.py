@@ -10,6 +10,7 @@ from dataclasses import dataclass
 
 from ..cluster import Workload, devices_of, options, requests
 from ..objects import GROUP, Object, parse_address
+from ..ownership import RESERVED_FOR
 from .selector_mismatch import AVAILABLE, compared_with
 
 DEVICE_CLASS = "bluetooth-input"
@@ -68,7 +69,8 @@ class Selection:
             elif name := compared_with("name", selectors) or compared_with("address", selectors):
                 named.append(name)
             else:
-                any_other = "kiosk" if set(selectors) - {AVAILABLE} else "reader"
+                own = {text for text in selectors if RESERVED_FOR not in text}
+                any_other = "kiosk" if own - {AVAILABLE} else "reader"
         blocks = [
             config.get("opaque", {}).get("parameters", {}) for config in devices.get("config", ())
         ]

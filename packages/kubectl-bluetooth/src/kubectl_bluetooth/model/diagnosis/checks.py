@@ -15,7 +15,7 @@ from enum import Enum, auto
 from ..claims.selection import Selection
 from ..cluster import CONTAINER_ANNOTATION, Cluster, Controller, Workload, annotations_of, claims_of
 from ..finding import Finding, Status
-from ..forecast.forecast import Forecast, forecast
+from ..forecast.forecast import Forecast, forecast, refusals
 from ..forecast.gains import Gain, losses
 from ..forecast.shortage import can_get, find_unmatched_request
 from ..forecast.turn import advice
@@ -219,6 +219,7 @@ def _unusable(cluster: Cluster, program: Program) -> Iterator[Finding]:
     held = allocated_to(cluster, program)
     for gain in losses(cluster, held):
         yield _by_restart(cluster, forecast(cluster, program), gain)
+    yield from refusals(cluster, program.workload, held)
     faults = [_fault_of(cluster, controller) for controller in held]
     if faults and all(faults):
         found = forecast(cluster, program)

@@ -11,43 +11,19 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..cluster import Cluster, annotations_of
+from ..cluster import Cluster
 from ..finding import Finding
 from ..forecast.shortage import can_get
 from ..managers import source_of
-from ..objects import GROUP, Object
-from ..pod_containers import containers_of, in_their_lists
+from ..objects import Object
+from ..pod_containers import in_their_lists
 from ..programs import Program, has_discovery
+from ..variables import SDL
 from .checks import use_again
 from .input_reader import is_privileged
 from .mount_collisions import mounts_udev
 
-HIDAPI = "SDL_JOYSTICK_HIDAPI"
-HIDAPI_OFF = {"name": HIDAPI, "value": "0"}
-WITHOUT_HIDAPI = {"name": HIDAPI, "$patch": "delete"}
-# The annotation of a workload that names the container in which `use` has set the variable.
-ADDED = f"{GROUP}/sdl-hidapi-off"
-
-
-def variable_of(container: Object) -> Object | None:
-    """Return the entry for SDL_JOYSTICK_HIDAPI in the `env` of a container, or None."""
-    return next((entry for entry in container.get("env", ()) if entry["name"] == HIDAPI), None)
-
-
-def container_with_our_variable(item: Object | None) -> str:
-    """Return the container of a workload in which `use` has set the variable, or an empty string.
-
-    A variable whose value somebody has changed since then belongs to that user.
-    """
-    if item is None:
-        return ""
-    name = annotations_of(item).get(ADDED, "")
-    containers = containers_of(item)
-    is_unchanged = any(
-        container["name"] == name and variable_of(container) == HIDAPI_OFF
-        for container in containers
-    )
-    return name if is_unchanged else ""
+HIDAPI = SDL.name
 
 
 def needs_variable(cluster: Cluster, devices: Object, container: Object) -> bool:
@@ -90,15 +66,15 @@ def _about_sdl(
 ) -> Iterator[Finding]:
     """Yield a warning if SDL opens the wrong devices, or if its variable is no longer needed."""
     name = container["name"]
-    variable = variable_of(container)
+    variable = SDL.entry_in(container)
     has_hidraw = has_discovery(cluster, devices, "hidraw")
-    is_ours = container_with_our_variable(program.item) == name
-    if variable == HIDAPI_OFF and has_hidraw:
+    is_ours = SDL.container_in(program.item) == name
+    if variable == SDL.entry and has_hidraw:
         text = (
             f"Its container {name} sets {HIDAPI}=0, so a game with SDL ignores the hidraw device,"
             " and gets no gyro, touchpad or adaptive triggers. Remove that variable"
         )
-        yield _with_patch(program, text, {"name": name, "env": [WITHOUT_HIDAPI]})
+        yield _with_patch(program, text, {"name": name, "env": [SDL.removal]})
     elif is_ours and not is_privileged(container):
         text = f"Its container {name} is no longer privileged, so it does not need {HIDAPI}=0."
         yield Finding("warning", f"{text} This removes the variable:", use_again(program))
@@ -120,7 +96,7 @@ def _about_sdl(
         elif program.templates:
             yield Finding("warning", f"{text} with this command:", use_again(program))
         else:
-            yield _with_patch(program, text, {"name": name, "env": [HIDAPI_OFF]})
+            yield _with_patch(program, text, {"name": name, "env": [SDL.entry]})
 
 
 def _about_access(program: Program, container: Object) -> Finding:
@@ -133,10 +109,10 @@ def _about_access(program: Program, container: Object) -> Finding:
         " node. Unless it needs that for something else, such as a GPU, remove privileged: true"
     )
     change: Object = {"name": container["name"], "securityContext": {"privileged": None}}
-    if container_with_our_variable(program.item) != container["name"]:
+    if SDL.container_in(program.item) != container["name"]:
         return _with_patch(program, text, change)
-    change["env"] = [WITHOUT_HIDAPI]
-    return _with_patch(program, text, change, metadata={"annotations": {ADDED: None}})
+    change["env"] = [SDL.removal]
+    return _with_patch(program, text, change, metadata={"annotations": {SDL.annotation: None}})
 
 
 def _with_patch(program: Program, advice: str, change: Object, **more: Object) -> Finding:

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import copy
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
-from ..cluster import Cluster, Controller, Workload, is_live, key_of
+from ..cluster import Cluster, Controller, Workload, is_live, key_of, options, requests
 from ..objects import Object
+from ..ownership import not_reserved_for_others
 from ..programs import PodClaim, Program, our_claims
 from ..workloads import OWN_CLAIM
 from . import placement
 from .allocation import Allocation, Option, Request, allocate, parse, unmodelled
+from .shortage import may_be_ours
 
 
 @dataclass(frozen=True)
@@ -41,6 +44,7 @@ class Demand:
         if instead is not None:
             claims = [claim for claim in claims if claim.name != OWN_CLAIM]
             claims.append(PodClaim({"name": OWN_CLAIM}, instead))
+        claims = [_as_admitted(cluster, program.workload.namespace, claim) for claim in claims]
         first: list[Request] = []
         further: list[Request] = []
         standing = []
@@ -80,6 +84,21 @@ class Demand:
 def taken(*pods: Allocation) -> list[Controller]:
     """Return all controllers that some pods get."""
     return [controller for pod in pods for request in pod for controller in request]
+
+
+def _as_admitted(cluster: Cluster, namespace: str, claim: PodClaim) -> PodClaim:
+    """Return a claim with the selector that the admission policy for reservations would add."""
+    matters = any(controller.is_kept_from(namespace) for controller in cluster.controllers)
+    is_new = "resourceClaimName" not in claim.entry
+    if not (matters and is_new) or cluster.has_reservation_policy is False:
+        return claim
+    devices = copy.deepcopy(claim.devices)
+    selector = {"cel": {"expression": not_reserved_for_others(namespace)}}
+    for request in requests(devices):
+        if may_be_ours(cluster, request):
+            for option in options(request):
+                option["selectors"] = [*option.get("selectors", ()), selector]
+    return replace(claim, devices=devices)
 
 
 def _of_standing_claim(cluster: Cluster, workload: Workload, claim: PodClaim) -> list[Request]:

@@ -11,11 +11,13 @@ same gamepad has to stop too, because it would take the gamepad first: it is a "
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
+from ..claims.selector_mismatch import reserved
 from ..cluster import Cluster, Controller, Workload
 from ..finding import Finding
 from ..objects import Object
+from ..ownership import kept_by_node
 from ..programs import Program, allocated_to, our_claims, programs
 from ..volumes import loses_volumes
 from . import placement
@@ -102,11 +104,40 @@ def forecast(cluster: Cluster, program: Program, instead: Object | None = None) 
     if demand.unmodelled:
         return Forecast(program, has, alone, best, bypass, gains, _doubt(demand.unmodelled))
     obstacle = bypass or next(search.obstacles(best), None)
-    return Forecast(program, has, alone, best, obstacle, gains)
+    doubt = "" if obstacle else _doubt_about_policy(cluster, program, instead)
+    return Forecast(program, has, alone, best, obstacle, gains, doubt)
+
+
+def _doubt_about_policy(cluster: Cluster, program: Program, instead: Object | None) -> str:
+    """Return a doubt if the workload needs the policy for reservations, which cannot be read."""
+    namespace = program.workload.namespace
+    matters = any(controller.is_kept_from(namespace) for controller in cluster.controllers)
+    if not matters or cluster.has_reservation_policy is not None:
+        return ""
+    if forecast(replace(cluster, has_reservation_policy=False), program, instead).obstacle is None:
+        return ""
+    return (
+        "On a cluster without mutating admission policies, it would be allocated a controller that"
+        " is reserved for another namespace, and would not start."
+    )
 
 
 def _doubt(part: str) -> str:
     return f"It is not known which controllers it will get, because its claim has {part}."
+
+
+def refusals(
+    cluster: Cluster, workload: Workload, controllers: Sequence[Controller]
+) -> Iterator[Finding]:
+    """Yield a problem for each controller that the operator refuses to prepare for a workload."""
+    for controller in controllers:
+        known = cluster.paired(controller.name)
+        if known.belongs_to_node:
+            yield kept_by_node(known)
+        elif controller.is_kept_from(workload.namespace):
+            found = reserved(cluster, controller)
+            text = f"The scheduler chooses a controller that its pod may not read. {found.text}"
+            yield replace(found, text=text)
 
 
 class _Search:
@@ -156,6 +187,7 @@ class _Search:
         cluster = self._cluster
         program = self._program
         if best.replicas:
+            yield from refusals(cluster, program.workload, best.controllers)
             faults = [cluster.fault_of(controller) for controller in best.controllers]
             if all(faults):
                 yield from filter(None, faults)
@@ -226,6 +258,8 @@ class _Search:
         if not controller.claim or controller.claim in self._demand.standing_claims:
             return set()
         users = cluster.keepers(controller, own)
+        if controller.is_kept_from(own.namespace) and users not in (set(), {own}):
+            return None  # stopping its users would not help
         if users is None or not all(map(cluster.can_stop, users - {own})):
             return None
         return users - {own}

@@ -55,6 +55,8 @@ def improvements(
         has = [controller for controller in held if controller.node == node]
         replicas = sum(pod["spec"].get("nodeName") == node for pod in program.pods)
         pods = demand.pods(node, free, max(replicas, 1), stays_on_node=True)
+        if any(found.is_kept_from(program.workload.namespace) for found in taken(*pods)):
+            continue  # the new pods would not start
         yield from _more_controllers(cluster, has, taken(*pods))
         for pod in pods[:1]:
             for request, controllers in zip(demand.requests, pod, strict=True):

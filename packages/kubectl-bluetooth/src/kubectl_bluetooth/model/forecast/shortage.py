@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Collection, Sequence
 
 from ..claims.selection import DEVICE_CLASS
-from ..claims.selector_mismatch import compared_with, expressions, fits, mismatch
+from ..claims.selector_mismatch import compared_with, expressions, fits, mismatch, reserved
 from ..cluster import Cluster, Controller, Workload, options, requests
 from ..finding import Finding
 from ..objects import GROUP, Object
@@ -42,6 +42,8 @@ def can_get(cluster: Cluster, devices: Object, controller: Controller) -> bool:
 
 def wants(cluster: Cluster, program: Program, controller: Controller) -> bool:
     """Return whether a workload's next pod asks for a controller, once that is connected."""
+    if controller.is_kept_from(program.workload.namespace):
+        return False
     claims = our_claims(cluster, program.model_pod)
     return any(can_get(cluster, claim.devices, controller) for claim in claims)
 
@@ -158,7 +160,9 @@ def _obstacle(
     option: Object,
     ending: Collection[str],
 ) -> Finding | None:
-    """Return a finding if a request cannot get a controller because it is in use or tainted."""
+    """Return a finding if a request cannot get a controller that is reserved, used or tainted."""
+    if controller.is_kept_from(workload.namespace):
+        return reserved(cluster, controller)
     if controller.claim and controller.claim not in ending and not option.get("adminAccess"):
         return _in_use(cluster, workload, controller)
     if not (taints := untolerated(controller, option)):

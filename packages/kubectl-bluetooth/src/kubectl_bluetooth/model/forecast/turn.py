@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from ..cluster import Cluster, Workload
+from ..cluster import Cluster, Controller, Workload
 from ..managers import manager_of
 from ..programs import Program
 from .forecast import Forecast, Outcome
@@ -67,7 +67,35 @@ class Restart:
         return f"Restart {self.workload}, {_AT_START}"
 
 
-Move = Stop | Wait | Start | Restart
+@dataclass(frozen=True)
+class Reserve:
+    """Reserve a keyboard for `namespace` instead of `earlier`. An empty name is no reservation."""
+
+    controller: Controller
+    namespace: str
+    earlier: str = ""
+
+    def __str__(self) -> str:
+        if self.is_handover:
+            return (
+                f"Hand {self.controller} over from the namespace {self.earlier} to {self.namespace}"
+            )
+        if self.namespace:
+            return f"Reserve {self.controller} for the namespace {self.namespace}"
+        return f"End the reservation of {self.controller} for the namespace {self.earlier}"
+
+    @property
+    def is_handover(self) -> bool:
+        """Whether the step takes the keyboard from one namespace, and gives it to another."""
+        return bool(self.namespace and self.earlier)
+
+    @property
+    def reverse(self) -> Reserve:
+        """The step that takes this step back."""
+        return Reserve(self.controller, self.earlier, self.namespace)
+
+
+Move = Stop | Wait | Start | Restart | Reserve
 
 
 @dataclass(frozen=True)
@@ -139,7 +167,8 @@ def to_go_back(turn: Turn) -> list[Move]:
     own = next(move for move in turn.moves if isinstance(move, Start))
     devices = [controller.name for controller in turn.outcome.controllers]
     stop = Stop(turn.workload, own.replicas, "which has not started")
-    return [stop, Wait([turn.workload], devices), *starts]
+    returns = [move.reverse for move in turn.moves if isinstance(move, Reserve)]
+    return [*returns, stop, Wait([turn.workload], devices), *starts]
 
 
 def _turn(

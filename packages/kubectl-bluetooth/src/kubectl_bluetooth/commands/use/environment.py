@@ -1,0 +1,98 @@
+"""Sets the variables of `model.variables` in a container, and removes them when not needed."""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Iterator, Mapping
+
+from ...cluster.kubectl import Kubectl, KubectlError, Object
+from ...model.cluster import annotations_of
+from ...model.pod_containers import containers_of, in_their_lists
+from ...model.variables import PROTON, SDL, Variable
+from . import workload_patch
+
+# For each variable that `use` is to set, the name of its container. The others are removed.
+Wanted = Mapping[Variable, str]
+
+_VARIABLES = (SDL, PROTON)
+SHORT_NOTE = f"{SDL.name}=0 keeps a privileged game with SDL from losing a gamepad that sleeps."
+
+
+def is_set_by_user(kubectl: Kubectl, item: Object, container: Object, variable: Variable) -> bool:
+    """Return whether the user has given a container of the workload `item` a value of their own.
+
+    A value from a ConfigMap in `envFrom` counts too, because an entry in `env` would override it.
+    """
+    if variable.entry_in(container) is not None:
+        return bool(variable.container_in(item) != container["name"])
+    return variable.name in _names_from_config_maps(kubectl, container)
+
+
+def _names_from_config_maps(kubectl: Kubectl, container: Object) -> Iterator[str]:
+    """Yield the variables that a container gets from the ConfigMaps that the user may read."""
+    for source in container.get("envFrom", ()):
+        if "configMapRef" not in source:
+            continue
+        try:
+            config_map = kubectl.get("configmaps", source["configMapRef"]["name"])
+        except KubectlError:
+            continue
+        for key in config_map.get("data", {}):
+            yield source.get("prefix", "") + key
+
+
+def patch(item: Object, wanted: Wanted) -> Object:
+    """Return the patch after which a workload has only these variables from `use`.
+
+    The patch is empty if nothing has to change.
+    """
+    patches = (_patch(item, variable, wanted.get(variable, "")) for variable in _VARIABLES)
+    return workload_patch.merged(*patches)
+
+
+def _patch(item: Object, variable: Variable, container: str) -> Object:
+    present = variable.container_in(item)
+    result: Object = {}
+    if annotations_of(item).get(variable.annotation, "") != container:
+        result["metadata"] = {"annotations": {variable.annotation: container or None}}
+    if present != container:
+        entries = ((present, variable.removal), (container, variable.entry))
+        containers = [{"name": name, "env": [entry]} for name, entry in entries if name]
+        lists = in_their_lists(item["spec"]["template"]["spec"], containers)
+        result["spec"] = {"template": {"spec": lists}}
+    return result
+
+
+def applied(item: Object, wanted: Wanted) -> Object:
+    """Return a copy of a workload as it is after the patch that `patch` returns."""
+    result = copy.deepcopy(item)
+    for variable in _VARIABLES:
+        container = wanted.get(variable, "")
+        marks = annotations_of(result) | {variable.annotation: container}
+        result["metadata"]["annotations"] = marks
+        for found in containers_of(result):
+            if found["name"] == variable.container_in(item):
+                found["env"].remove(variable.entry)
+            if found["name"] == container:
+                found.setdefault("env", []).append(variable.entry)
+    return result
+
+
+def phrases(item: Object, wanted: Wanted) -> Iterator[str]:
+    """Yield a phrase for each variable that `patch` sets or removes with these arguments."""
+    for variable in _VARIABLES:
+        if variable.container_in(item) == wanted.get(variable, ""):
+            continue
+        if variable in wanted:
+            yield f"set {variable.name}={variable.value}"
+        else:
+            yield f"remove the variable {variable.name}"
+
+
+def note(container: str) -> str:
+    """Return the sentences that tell the user why a container gets SDL's variable."""
+    return (
+        f"Its container {container} is privileged, so a game with SDL would open the real gamepad,"
+        f" and lose it at its first sleep. {SDL.name}=0 prevents that. SDL then offers no gyro,"
+        " touchpad or adaptive triggers, not even for a wired gamepad."
+    )

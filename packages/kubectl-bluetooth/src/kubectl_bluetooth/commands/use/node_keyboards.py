@@ -1,0 +1,48 @@
+"""Takes a keyboard from the node for a workload of `use`, but only if a person agrees.
+
+The keyboard can be the only way to log in on the node. So no option replaces the question.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
+
+from ...cluster import reservations
+from ...cluster.kubectl import Kubectl
+from ...model.objects import PERIPHERALS, Peripheral
+from ...model.ownership import NOT_SHARED, about_node_keyboard
+from ...model.text import readable
+from ...problem import UNFINISHED, Problem
+from ...terminal import Terminal
+from ...terminal.steps import Step
+
+_UNCHANGED = "Nothing was changed."
+
+
+def steps_to_take(kubectl: Kubectl, keyboards: Sequence[Peripheral]) -> list[Step]:
+    """Return the steps that end the sharing of these keyboards with their node."""
+    return [
+        (
+            f"End the sharing of {known} with node {known.node}, if you agree",
+            partial(kubectl.patch, PERIPHERALS, known.name, NOT_SHARED),
+        )
+        for known in keyboards
+    ]
+
+
+def confirm(kubectl: Kubectl, terminal: Terminal, keyboards: Sequence[Peripheral]) -> None:
+    """Raise Problem unless the user may end the sharing of each keyboard, and answers yes."""
+    if keyboards and not terminal.interactive:
+        raise Problem("\n".join((*map(about_node_keyboard, keyboards), _UNCHANGED)), UNFINISHED)
+    for known in keyboards:
+        if not reservations.may_change(kubectl, known.name, NOT_SHARED):
+            refusal = f"You may not change Peripherals, so ask an administrator. {_UNCHANGED}"
+            raise Problem(f"{about_node_keyboard(known)}\n{refusal}", UNFINISHED)
+        question = (
+            f"{known} can type letters, so it belongs either to the node or to pods. You then"
+            f" cannot type with it on the console or the desktop of node {known.node}. Take it from"
+            " the node?"
+        )
+        if not terminal.confirm(readable(question), ""):
+            raise Problem(_UNCHANGED, UNFINISHED)

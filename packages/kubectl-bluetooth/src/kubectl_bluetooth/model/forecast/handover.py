@@ -1,0 +1,96 @@
+"""Decides which keyboards `use` and `switch` reserve for a namespace, hand over, or set free.
+
+Without a reservation, a waiting pod of another tenant gets the keyboard during a restart, while the
+person goes on typing. Only keyboards are reserved and handed over. The reservation of any other
+device is an administrator's decision, and no command changes it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from ..cluster import Cluster, Controller
+from ..objects import Object
+from ..programs import Program, allocated_to, programs
+from .forecast import Forecast, forecast
+from .shortage import can_get, wants
+from .turn import Reserve
+
+
+def forecast_with_handover(
+    cluster: Cluster, program: Program, instead: Object | None = None
+) -> Forecast:
+    """Forecast a workload that takes over the keyboards without which it could not start.
+
+    These keyboards are reserved for other namespaces. `reservations` returns the steps for them.
+    """
+    namespace = program.workload.namespace
+    present = forecast(cluster, program, instead)
+    foreign = [
+        keyboard.name
+        for keyboard in _keyboards(cluster, cluster.controllers)
+        if keyboard.is_kept_from(namespace)
+    ]
+    if present.obstacle is None or not foreign:
+        return present
+    with_all = forecast(cluster.with_reservations(foreign, namespace), program, instead)
+    needed = [found.name for found in with_all.best.controllers if found.name in foreign]
+    if not needed:
+        return with_all
+    return forecast(cluster.with_reservations(needed, namespace), program, instead)
+
+
+def reservations(
+    cluster: Cluster, namespace: str, controllers: Sequence[Controller]
+) -> list[Reserve]:
+    """Return the steps that reserve the keyboards among some controllers for a namespace."""
+    return [
+        Reserve(keyboard, namespace, earlier)
+        for keyboard in _keyboards(cluster, controllers)
+        if (earlier := cluster.paired(keyboard.name).reserved_for) != namespace
+    ]
+
+
+def missing_reservations(cluster: Cluster, program: Program) -> list[Reserve]:
+    """Return the steps that reserve the unreserved keyboards which a workload of `use` has now."""
+    if not program.templates:
+        return []
+    has = allocated_to(cluster, program)
+    readable = [found for found in has if not cluster.paired(found.name).belongs_to_node]
+    steps = reservations(cluster, program.workload.namespace, readable)
+    return [step for step in steps if not step.earlier]
+
+
+def releases(cluster: Cluster, program: Program, instead: Object) -> Iterator[Reserve | str]:
+    """Yield the steps that free the keyboards which a workload gives up, and notes on the others.
+
+    `instead` is the `devices` field of the workload's next claim, and is empty for `use --undo`.
+    """
+    namespace = program.workload.namespace
+    if not program.templates:
+        return
+    others = [
+        other
+        for other in programs(cluster)
+        if other.workload.namespace == namespace and other.workload != program.workload
+    ]
+    for keyboard in _keyboards(cluster, cluster.controllers):
+        if cluster.paired(keyboard.name).reserved_for != namespace:
+            continue
+        is_own = keyboard in allocated_to(cluster, program) or wants(cluster, program, keyboard)
+        if not is_own or can_get(cluster, instead, keyboard):
+            continue
+        if user := next((other for other in others if _uses(cluster, other, keyboard)), None):
+            yield f"{keyboard} stays reserved for the namespace, because {user.workload} uses it."
+        else:
+            yield Reserve(keyboard, "", namespace)
+
+
+def _uses(cluster: Cluster, program: Program, keyboard: Controller) -> bool:
+    """Return whether a workload has a keyboard, or is stopped or waiting and asks for it."""
+    has = allocated_to(cluster, program)
+    return keyboard in has if has else wants(cluster, program, keyboard)
+
+
+def _keyboards(cluster: Cluster, controllers: Sequence[Controller]) -> list[Controller]:
+    return [found for found in controllers if cluster.paired(found.name).is_keyboard]

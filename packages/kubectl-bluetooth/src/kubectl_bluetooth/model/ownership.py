@@ -1,0 +1,52 @@
+"""Says who may read a device: only the node, only the pods of one namespace, or any pod.
+
+A device that types letters belongs to the node while its Peripheral has `spec.sharedWithNode`. Any
+device belongs to one namespace while its Peripheral has `spec.reservedFor`. The operator refuses to
+prepare it for other pods. The scheduler knows nothing of that, unless the claim has the selector
+from `not_reserved_for_others`. An admission policy adds such a selector where the cluster has
+mutating policies. Elsewhere a pod can be allocated a reserved device, and then never starts.
+"""
+
+from __future__ import annotations
+
+import json
+import shlex
+
+from .finding import Finding
+from .objects import GROUP, Object, Peripheral
+
+# The name of the field of a Peripheral, and of the attribute in a ResourceSlice.
+RESERVED_FOR = "reservedFor"
+# The admission policy that keeps claims from the devices of other namespaces, and its binding.
+RESERVATION_POLICY = f"reservations.{GROUP}"
+NOT_SHARED: Object = {"sharedWithNode": False}
+
+
+def not_reserved_for_others(namespace: str) -> str:
+    """Return the CEL selector for the devices that the pods of a namespace may read."""
+    return f'device.attributes["{GROUP}"].?{RESERVED_FOR}.orValue("") in ["", "{namespace}"]'
+
+
+def reservation_command(device: str, namespace: str) -> str:
+    """Return the command that reserves a Peripheral, or that frees it if `namespace` is empty."""
+    return _patch_command(device, {RESERVED_FOR: namespace or None})
+
+
+def kept_by_node(known: Peripheral) -> Finding:
+    """Return the problem that no pod gets a device, because it types on the node."""
+    text = (
+        f"{known} can type letters and is shared with the node, so no pod gets it. This command"
+        " gives it to pods, and it then stops working on the node's console:"
+    )
+    return Finding("problem", text, _patch_command(known.name, NOT_SHARED))
+
+
+def about_node_keyboard(known: Peripheral) -> str:
+    """Return `kept_by_node` as two lines for a terminal."""
+    finding = kept_by_node(known)
+    return f"{finding.text}\n    {finding.command}"
+
+
+def _patch_command(device: str, spec: Object) -> str:
+    patch = shlex.quote(json.dumps({"spec": spec}, separators=(",", ":")))
+    return f"kubectl patch peripheral {device} --type=merge -p {patch}"

@@ -407,7 +407,8 @@ spec:
                   type: array
                   description: >-
                     Ready is True if a pod can use the device. A device without buttons, such as a
-                    sensor, is Ready when it is paired. Connected is True while the device is
+                    sensor, is Ready when it is paired. So is a keyboard that is shared with the
+                    node, and the message then says that no pod may read it. Connected is True while the device is
                     connected. When it is False, the reason Asleep is normal, whereas LinkLost
                     indicates a problem with the radio connection. While the device is plugged into
                     a USB port of the node, the reason is ConnectedByCable if pods get its input,

@@ -285,7 +285,9 @@ async def test_the_console_gets_no_key_while_the_relay_is_slow(
     assert console.read() is None
 
 
-async def test_a_shared_keyboard_types_on_the_node_and_in_the_pod(relay, paired, read, logs):
+async def test_the_first_keys_reach_the_node_and_the_mirror_without_a_grab(
+    relay, paired, read, logs
+):
     async with paired("classic") as keyboard:
         mirror = read(await mirror_of_sleeping(relay, keyboard, exclusive=False))
         with relay.stopped():

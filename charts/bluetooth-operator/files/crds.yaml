@@ -855,18 +855,19 @@ spec:
                 x-kubernetes-list-type: set
               conditions:
                 description: Ready is True if a pod can use the device. A device without
-                  buttons, such as a sensor, is Ready when it is paired. Connected
-                  is True while the device is connected. When it is False, the reason
-                  Asleep is normal, whereas LinkLost indicates a problem with the
-                  radio connection. While the device is plugged into a USB port of
-                  the node, the reason is ConnectedByCable if pods get its input,
-                  and OnUsbCable if they do not. Bonded is True if bluetoothd has
-                  loaded the Bluetooth keys of the device. BondStored is True if these
-                  keys are saved in a Secret. InputReady is True if the device files
-                  that a pod gets exist. Stable exists only while it is False. That
-                  is the case after a connection that ended without input, and for
-                  a gamepad that keeps disconnecting or whose driver has failed, until
-                  it has worked for a minute.
+                  buttons, such as a sensor, is Ready when it is paired. So is a keyboard
+                  that is shared with the node, and the message then says that no
+                  pod may read it. Connected is True while the device is connected.
+                  When it is False, the reason Asleep is normal, whereas LinkLost
+                  indicates a problem with the radio connection. While the device
+                  is plugged into a USB port of the node, the reason is ConnectedByCable
+                  if pods get its input, and OnUsbCable if they do not. Bonded is
+                  True if bluetoothd has loaded the Bluetooth keys of the device.
+                  BondStored is True if these keys are saved in a Secret. InputReady
+                  is True if the device files that a pod gets exist. Stable exists
+                  only while it is False. That is the case after a connection that
+                  ended without input, and for a gamepad that keeps disconnecting
+                  or whose driver has failed, until it has worked for a minute.
                 items:
                   description: One aspect of the state of the object.
                   properties:

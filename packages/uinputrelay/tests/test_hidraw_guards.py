@@ -190,6 +190,17 @@ def test_a_device_does_not_survive_into_the_next_claim_and_the_gamepad_is_reset(
     assert seen == [("device 0", 0)] * 3 + [("device 1", 1)]
 
 
+def test_a_device_that_is_only_reserved_keeps_its_number_and_gets_no_reports(devices):
+    devices._nodes[ADDRESS].input_node = SimpleNamespace(hid="gamepad")
+    withheld = replace(CLAIMED, peripherals=(DesiredPeripheral(ADDRESS),))
+    seen = []
+    for desired in (WANTED, CLAIMED, withheld, CLAIMED):
+        devices.update(desired)
+        followed, _ = devices._served[ADDRESS].mirror.follow.call_args.args
+        seen.append((devices.state(ADDRESS).device, followed))
+    assert seen == [("device 0", hid) for hid in ("gamepad", "gamepad", None, "gamepad")]
+
+
 def test_no_device_is_created_while_a_container_has_a_free_number(devices):
     devices.update(replace(CLAIMED, peripherals=(DesiredPeripheral(OTHER, hidraw=True),)))
     assert f"/dev/hidraw32 of {ADDRESS} is lost" in devices.state(OTHER).error

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 
 from draplugin import Device, SlicePublisher
 
+from ..plan.claims.readers import PodWarning
 from ..plan.health import Health
 from ..plan.plan import Plan
 from .api.node_events import NodeEvents
@@ -38,6 +39,7 @@ class PlanDispatcher:
     le_commands: LeCommands
     set_receipts: Callable[[frozenset[str] | None], None] = lambda _: None
     set_health: Callable[[Health | None], None] = lambda _: None
+    set_pod_warnings: Callable[[frozenset[PodWarning] | None], None] = lambda _: None
     _publication: Publication = field(default_factory=Publication)
 
     def apply(self, plan: Plan) -> float | None:
@@ -50,6 +52,7 @@ class PlanDispatcher:
         self.runner.submit(plan.actions)
         self.set_receipts(plan.receipts)
         self.set_health(plan.health)
+        self.set_pod_warnings(plan.pod_warnings)
         self.events.set_problem(plan.problem)
         if plan.relay is not None:
             self.relay.apply(plan.relay)
@@ -68,6 +71,7 @@ class PlanDispatcher:
     async def stop(self) -> None:
         """Cancel the running actions and commands, and close the pairing windows."""
         self.events.stop()
+        self.set_pod_warnings(frozenset())
         await self.runner.stop()
         await self.le_commands.stop()
         await self.windows.stop()

@@ -28,6 +28,8 @@ class AllocatedClaim:
     pods: tuple[str, ...] = ()
     # The names of the devices that have the condition Evicting in the claim's status.
     marked: frozenset[str] = frozenset()
+    # The UID of each of `pods`.
+    pod_uids: tuple[str, ...] = ()
 
 
 def allocated_claim(raw: Object, node: str) -> AllocatedClaim | None:
@@ -47,11 +49,11 @@ def allocated_claim(raw: Object, node: str) -> AllocatedClaim | None:
     if not results:
         return None
     namespace = metadata["namespace"]
-    users = status.get("reservedFor", ())
+    pods = [user for user in status.get("reservedFor", ()) if user["resource"] == "pods"]
     return AllocatedClaim(
         ClaimRef(namespace, metadata["name"], metadata["uid"]),
         tuple(decode(Allocation, result, lenient=True) for result in results),
-        tuple(f"{namespace}/{user['name']}" for user in users if user["resource"] == "pods"),
+        tuple(f"{namespace}/{pod['name']}" for pod in pods),
         frozenset(
             entry["device"]
             for entry in own(status.get("devices", ()))
@@ -59,6 +61,7 @@ def allocated_claim(raw: Object, node: str) -> AllocatedClaim | None:
                 condition["type"] == names.EVICTING for condition in entry.get("conditions") or ()
             )
         ),
+        tuple(pod["uid"] for pod in pods),
     )
 
 

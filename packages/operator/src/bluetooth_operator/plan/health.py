@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from ..world import World
+from .claims.readers import why_withheld
 from .controllers.controller import controllers
 from .peripherals import conditions_of
 
@@ -16,8 +17,8 @@ def health(world: World) -> Health:
     """Return whether each controller in a prepared claim is healthy, with a message for the user.
 
     A controller is healthy while its condition Ready is True, even if it is asleep. A claimed
-    controller that is no longer paired on this node is unhealthy. A paired controller is left out
-    until its Peripheral exists.
+    controller is unhealthy if it is no longer paired on this node, or if its input is withheld. A
+    paired controller is left out until its Peripheral exists.
     """
     claimed = {prepared.address for prepared in world.prepared}
     gone = False, f"The device is no longer paired with a radio of node {world.node}."
@@ -28,6 +29,7 @@ def health(world: World) -> Health:
             del by_device[controller.address.dashes]  # not known until its Peripheral exists
         elif controller.address in claimed and peripheral is not None:
             ready, *_, connected = conditions_of(world, peripheral, controller)
-            shown = connected if ready.holds else ready
-            by_device[controller.address.dashes] = ready.holds, shown.message
+            is_healthy = ready.holds and not why_withheld(world, controller.address)
+            shown = connected if is_healthy else ready
+            by_device[controller.address.dashes] = is_healthy, shown.message
     return by_device

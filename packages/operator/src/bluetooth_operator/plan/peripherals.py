@@ -32,6 +32,7 @@ from .actions import (
 )
 from .claims.eviction_after_device_change import HOW_TO_RESTART, reason_to_evict
 from .claims.input_ready import input_ready
+from .claims.readers import reserved_for, why_withheld
 from .claims.tolerations import has_expired
 from .controllers.battery import battery, last_battery, recorded_battery
 from .controllers.blocking import awaits_restart
@@ -321,12 +322,16 @@ def _radio_fault(world: World, controller: Controller) -> tuple[Reason, str] | N
 
 def _when_claimable(world: World, controller: Controller) -> str:
     """Return the message for a Ready device, which says when a pod can claim it."""
+    if withheld := why_withheld(world, controller.address):
+        return withheld
+    owner = reserved_for(world, controller.address)
+    pod = f"A pod of the namespace {owner}" if owner else "A pod"
     if is_reachable(world, controller) or not world.taints_supported:
-        return "A pod can claim the device."
+        return f"{pod} can claim the device."
     if has_expired(world, controller.address.dashes):
-        return "A pod can claim the device when it is connected. A claim's toleration has run out."
+        return f"{pod} can claim the device when it is connected. A claim's toleration has run out."
     return (
-        "A pod can claim the device when it is connected, or with a claim that tolerates"
+        f"{pod} can claim the device when it is connected, or with a claim that tolerates"
         f" {names.TAINT_DISCONNECTED}."
     )
 

@@ -117,7 +117,8 @@ class HidrawDevices:
         self._used = set(self._served)
         for address, served in self._served.items():
             node = gamepads.get(address)
-            hid = node.input_node.hid if node and node.input_node else None
+            # A device that is only reserved keeps its number, but gets no reports.
+            hid = node.input_node.hid if node and node.input_node and address in wanted else None
             served.mirror.follow(hid, node.snapshot.features if node else {})
         return bool(lost) or not self._errors
 

@@ -13,6 +13,13 @@ from ...claims.players import parameters_of
 from ...kinds.reasons import Reason
 from ...plan.claims.eviction_after_device_change import HOW_TO_RESTART
 from ...plan.claims.input_ready import relay_error, sends_nothing
+from ...plan.claims.readers import (
+    is_keyboard_of_node,
+    is_unread,
+    reserved_for,
+    reserved_message,
+    shared_message,
+)
 from ...plan.claims.resource_slice import devices
 from ...plan.controllers.controller import controllers
 from ...plan.controllers.descriptions import input_kind_of
@@ -37,6 +44,7 @@ def refuse_unusable(world: World, claim: Claim, allocation: Allocation) -> None:
     if is_untrusted(world, address) and not world.claims_on(address):
         message = f"Controller {address} is blocked. Set spec.trusted of its Peripheral to true."
         raise Refused(message, Reason.NOT_TRUSTED)
+    _refuse_wrong_reader(world, claim, address)
     if world.relay is None:
         message = "The relay on this node does not answer. Its pod is probably starting."
         raise Refused(message, Reason.RELAY_UNAVAILABLE)
@@ -61,6 +69,23 @@ def refuse_unusable(world: World, claim: Claim, allocation: Allocation) -> None:
             raise Refused(message, "InvalidParameters")
     if not world.taints_supported:
         _refuse_untolerated(world, allocation)
+
+
+def _refuse_wrong_reader(world: World, claim: Claim, address: Address) -> None:
+    """Raise Refused if the pods of a claim may not read a controller, even with admin access.
+
+    The kubelet can ask again for a claim whose pod runs. That pod keeps its other controllers, and
+    the relay withholds the input of this one.
+    """
+    if any(claimed.claim.uid == claim.uid for claimed in world.claims_on(address)):
+        return
+    if is_unread(world, address):
+        message = f"The operator has not read the Peripheral of {address} yet. It is starting."
+        raise Refused(message, "ApiUnavailable")
+    if is_keyboard_of_node(world, address):
+        raise Refused(shared_message(address), "SharedWithNode")
+    if reserved_for(world, address) not in ("", claim.namespace):
+        raise Refused(reserved_message(world, address, claim.namespace), "Reserved")
 
 
 def _is_gone(world: World, address: Address) -> bool:

@@ -23,6 +23,7 @@ from ..controllers.switching_off import idle_timeout
 from ..controllers.wake_press import gets_wake_press, is_awake
 from .device_limit import relayed_devices
 from .player_groups import disconnected_by, player_groups
+from .readers import may_forward
 
 
 def desired_state(world: World) -> DesiredState:
@@ -56,7 +57,9 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
     such as axis filters, rumble, lights and the idle timeout.
     """
     peripheral = world.objects.peripherals.get(controller.address)
-    parameters = [claimed.parameters for claimed in world.claims_on(controller.address)]
+    is_forwarded = may_forward(world, controller.address)
+    claims = world.claims_on(controller.address) if is_forwarded else ()
+    parameters = [claimed.parameters for claimed in claims]
     kind = input_kind_of(world, controller.address)
     nodes = (
         DesiredNode(snapshot, event_types(snapshot, parameters, kind))
@@ -75,12 +78,12 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
         awake=is_awake(world, controller),
         exclusive=peripheral is None or not peripheral.spec.shared_with_node,
         last_disconnection=_last_disconnection(world, controller),
-        rumble=rumble,
+        rumble=rumble and is_forwarded,
         lights=combined_parameters.lights(parameters),
         wake_press=gets_wake_press(description_of(controller), parameters),
         idle_timeout=idle_timeout(world, controller),
         hidraw=any(HIDRAW in asked.discovery for asked in parameters)
-        or controller.address in world.awaiting_hidraw,
+        or (is_forwarded and controller.address in world.awaiting_hidraw),
         cable=may_use_cable(world, controller),
         disconnected_by=disconnected_by(world, controller),
     )

@@ -25,6 +25,7 @@ from ..controllers.descriptions import classes_of, description_of, input_kind_of
 from ..controllers.snapshots import snapshots_of
 from ..controllers.trust import is_untrusted
 from ..controllers.unpairing import is_being_unpaired
+from .readers import is_keyboard_of_node, reserved_for
 from .slice_order import preferred
 from .taints import taints_of
 
@@ -96,9 +97,13 @@ def _controller(world: World, controller: Controller) -> Device:
     """Return the slice entry for a controller, with its attributes and taints."""
     peripheral = world.objects.peripherals.get(controller.address)
     alias = as_typed(peripheral.spec.alias) if peripheral else ""
+    unavailable = _why_unavailable(world, controller)
+    limits = {"unavailable": unavailable, "reservedFor": reserved_for(world, controller.address)}
     attributes: dict[str, AttributeValue] = {
         "address": controller.address.colons,
         "connected": is_reachable(world, controller),
+        # These come early, because only the first 32 attributes of a device are published.
+        **{name: value for name, value in limits.items() if value},
         **_description_attributes(description_of(controller), alias),
         **dict.fromkeys(classes_of(world, controller), True),
         **_feedback_attributes(snapshots_of(world, controller)),
@@ -106,14 +111,10 @@ def _controller(world: World, controller: Controller) -> Device:
     if input_kind := input_kind_of(world, controller.address):
         attributes["inputKind"] = input_kind
         attributes["commonLayout"] = any(map(has_common_layout, snapshots_of(world, controller)))
-    if peripheral is not None and peripheral.spec.reserved_for:
-        attributes["reservedFor"] = peripheral.spec.reserved_for
-    if reason := _why_unavailable(world, controller):
-        attributes["unavailable"] = reason
-        if input_kind and not world.taints_supported:
-            # Nothing else keeps the scheduler from giving the controller to a claim that does not
-            # know the attribute above. A missing attribute would make selectors fail with an error.
-            attributes["inputKind"] = "unavailable"
+    if unavailable and input_kind and not world.taints_supported:
+        # Nothing else keeps the scheduler from giving the controller to a claim that does not know
+        # the attribute `unavailable`. A missing attribute would make selectors fail with an error.
+        attributes["inputKind"] = "unavailable"
     return Device(
         name=controller.address.dashes,
         attributes=attributes,
@@ -122,10 +123,12 @@ def _controller(world: World, controller: Controller) -> Device:
 
 
 def _why_unavailable(world: World, controller: Controller) -> str:
-    """Return why no new claim should get a controller: "unpairing", "blocked", or "" if one may."""
+    """Return why no new claim should get a controller, such as "blocked", or "" if one may."""
     if is_being_unpaired(world, controller.address):
         return "unpairing"
-    return "blocked" if is_untrusted(world, controller.address) else ""
+    if is_untrusted(world, controller.address):
+        return "blocked"
+    return "sharedWithNode" if is_keyboard_of_node(world, controller.address) else ""
 
 
 def _feedback_attributes(snapshots: Sequence[Snapshot]) -> dict[str, AttributeValue]:

@@ -13,13 +13,15 @@ from ..controllers.trust import is_untrusted
 from ..controllers.unpairing import is_being_unpaired
 from .eviction_after_device_change import reason_to_evict
 from .input_ready import sends_nothing
+from .readers import is_keyboard_of_node
 from .tolerations import DISCONNECTED, EXPIRED, has_expired
 
 
 def taints_of(world: World, controller: Controller) -> Iterator[Taint]:
     """Yield the taints that say whether a controller is off, unusable, or has to leave its pod."""
     mirrors = world.mirrors(controller.address)
-    has_input = bool(mirrors) and not sends_nothing(mirrors)
+    is_silent = sends_nothing(mirrors) or is_keyboard_of_node(world, controller.address)
+    has_input = bool(mirrors) and not is_silent
     is_off = not is_reachable(world, controller)
     if is_off:
         yield DISCONNECTED

@@ -1,0 +1,104 @@
+"""Decides whose pods may read a controller, so that no key press reaches the wrong reader.
+
+There are two rules. A device with letter keys that is shared with the node has no reader in any
+pod, because that pod would read the passwords at the node's console. A device with
+`spec.reservedFor` has readers only in that namespace.
+
+A pod can already run when a rule begins to apply. The relay then forwards nothing from the device.
+That also affects the permitted pods, because all claims of a device read the same mirrors. No pod
+is evicted, so a mistyped namespace ends no game, and the input returns when the field is corrected.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from bluezclient import Address
+
+from ...world import World, derived
+from ..controllers.controller import controllers
+from ..controllers.descriptions import types_letters
+
+
+class PodWarning(NamedTuple):
+    """A message for a running pod that gets no input. `pod` is its namespace/name."""
+
+    pod: str
+    uid: str
+    note: str
+
+
+@derived
+def is_keyboard_of_node(world: World, address: Address, /) -> bool:
+    """Return whether a device is shared with the node and can type letters.
+
+    A device whose keys are not known yet does not count. That is safe, because the relay forwards
+    only from the input nodes that the operator lists, and these are what decides here.
+    """
+    peripheral = world.objects.peripherals.get(address)
+    if peripheral is None or not peripheral.spec.shared_with_node:
+        return False
+    found = (controller for controller in controllers(world) if controller.address == address)
+    return any(types_letters(world, controller) for controller in found)
+
+
+def reserved_for(world: World, address: Address) -> str:
+    """Return the only namespace whose pods may read a device, or "" if it is not reserved."""
+    peripheral = world.objects.peripherals.get(address)
+    return peripheral.spec.reserved_for if peripheral else ""
+
+
+def is_unread(world: World, address: Address) -> bool:
+    """Return whether a device may have a Peripheral that the operator has not read yet."""
+    is_awaited = world.cluster is None or address in world.objects.unread
+    return is_awaited and address not in world.objects.peripherals
+
+
+def shared_message(address: Address) -> str:
+    """Return why no pod may read a keyboard of the node, and how to change that."""
+    return (
+        f"Device {address} can type letters and is shared with the node, so no pod may read it. If"
+        " you do not need it on the node's console or desktop, run: kubectl patch peripheral"
+        f""" {address.dashes} --type merge -p '{{"spec": {{"sharedWithNode": false}}}}'"""
+    )
+
+
+def reserved_message(world: World, address: Address, namespace: str) -> str:
+    """Return why a pod of `namespace` may not read a reserved device, and how to change that."""
+    return (
+        f"Device {address} is reserved for the namespace {reserved_for(world, address)}. Claim"
+        f" another device, or hand this one over with: kubectl patch peripheral {address.dashes}"
+        f""" --type merge -p '{{"spec": {{"reservedFor": "{namespace}"}}}}'"""
+    )
+
+
+def why_withheld(world: World, address: Address) -> str:
+    """Return why the running pods get no input from a device and what to do, or "" if they do."""
+    if is_keyboard_of_node(world, address):
+        return shared_message(address)
+    owner = reserved_for(world, address)
+    claims = (claimed.claim for claimed in world.claims_on(address))
+    foreign = sorted(str(claim) for claim in claims if owner and claim.namespace != owner)
+    if not foreign:
+        return ""
+    return (
+        f"Device {address} is reserved for the namespace {owner}. No pod gets its input while these"
+        f" claims have it: {', '.join(foreign)}. End their pods, or change spec.reservedFor of the"
+        f" Peripheral {address.dashes}."
+    )
+
+
+def may_forward(world: World, address: Address) -> bool:
+    """Return whether the relay may forward the input of a device to the pods that have it."""
+    return not (is_unread(world, address) or why_withheld(world, address))
+
+
+def pod_warnings(world: World) -> Iterator[PodWarning]:
+    """Yield a warning for each running pod and each device whose input is withheld from it."""
+    for claimed in world.prepared:
+        if note := why_withheld(world, claimed.address):
+            claims = (claim for claim in world.allocated or () if claim.ref == claimed.claim)
+            for claim in claims:
+                for pod, uid in zip(claim.pods, claim.pod_uids, strict=True):
+                    yield PodWarning(pod, uid, note)

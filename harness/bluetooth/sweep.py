@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import select
-from collections.abc import AsyncIterator, Iterable
+from collections.abc import AsyncIterator, Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple, Self
@@ -96,12 +96,18 @@ async def sweep(controller: Modelled, recording: Recording) -> AsyncIterator[Non
 
     Raises AssertionError if the input nodes report no event for either step.
     """
+    for reports in reports_of_sweep(controller):
+        for sent in reports:
+            await controller.send(sent)
+            try:
+                await recording.wait()
+            except TimeoutError:
+                raise AssertionError(f"no event for the report {sent.hex()}") from None
+        yield
+
+
+def reports_of_sweep(controller: Modelled) -> Iterator[tuple[bytes, bytes]]:
+    """Yield the report that operates each button and axis, with the report that releases it."""
     for report in controller.model.reports:
         for changed in report.each_control():
-            for sent in (changed, report.at_rest()):
-                await controller.send(sent)
-                try:
-                    await recording.wait()
-                except TimeoutError:
-                    raise AssertionError(f"no event for the report {sent.hex()}") from None
-            yield
+            yield changed, report.at_rest()

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import AsyncIterator, Iterable
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, closing
 from typing import Any
 
 from bluetooth_operator.kinds.resources import PERIPHERALS
-from evdev import ecodes
+from evdev import InputDevice, ecodes
 
 from harness.bluetooth.controllers import Modelled
 from harness.bluetooth.controllers.models import MODELS
-from harness.bluetooth.sweep import Event, Recording, sweep
+from harness.bluetooth.sweep import Event, Recording, reports_of_sweep, sweep
 from harness.scenario.scenario import ControllerModel, Scenario
 from harness.scenario.stage import Stage
 from harness.scenario.waiting import until
@@ -69,9 +69,13 @@ async def compare_every_control(scenario: Scenario) -> None:
 
     The Peripheral is shared with the node meanwhile, so that the test can read the input nodes too.
     """
+    peripheral = await scenario.api.get(PERIPHERALS, scenario.name)
+    if peripheral["status"].get("typesLetters"):
+        await _compare_in_turn(scenario)
+        return
     await scenario.api.patch(PERIPHERALS, scenario.name, {"spec": {"sharedWithNode": True}})
     with Recording(scenario.input_nodes()) as recording:
-        await _wait_until_shared(scenario, recording)
+        await _press_until_shared(scenario, recording)
         before = len(events_in_pod(scenario))
         compared = 0
         recording.events.clear()
@@ -99,7 +103,69 @@ async def compare_every_control(scenario: Scenario) -> None:
     await scenario.api.patch(PERIPHERALS, scenario.name, {"spec": {"sharedWithNode": False}})
 
 
-async def _wait_until_shared(scenario: Scenario, recording: Recording) -> None:
+async def _compare_in_turn(scenario: Scenario) -> None:
+    """Operate each control for the node, and then again for the pod, and compare the events.
+
+    A pod gets nothing from a device with letters while that is shared with the node.
+    """
+    controller = modelled(scenario)
+    await scenario.api.patch(PERIPHERALS, scenario.name, {"spec": {"sharedWithNode": True}})
+    await wait_until_shared(scenario)
+    with Recording(scenario.input_nodes()) as recording:
+        await tap_on_node(scenario, recording)
+        recording.events.clear()
+        totals = [len(recording.events) async for _ in sweep(controller, recording)]
+        await tap_on_node(scenario, recording)
+        assert recording.silent() == set()
+    await scenario.api.patch(PERIPHERALS, scenario.name, {"spec": {"sharedWithNode": False}})
+    await scenario.press()
+    before = len(events_in_pod(scenario))
+
+    async def count() -> int:
+        return len(events_in_pod(scenario)) - before
+
+    compared = 0
+    for reports, total in zip(reports_of_sweep(controller), totals, strict=True):
+        for report in reports:
+            await controller.send(report)
+        if total >= compared + _AHEAD:
+            await until(f"{total} events", count, total.__le__, logs=scenario.logs, seconds=30)
+            compared = total
+    await controller.tap(scenario.model.button)
+
+    async def in_pod() -> object:
+        return _by_node(events_in_pod(scenario)[before:])
+
+    on_node = _by_node(recording.events)
+    expected = f"the events of the input nodes in the pod: {on_node}"
+    await until(expected, in_pod, on_node.__eq__, logs=scenario.logs, seconds=30)
+
+
+async def wait_until_shared(scenario: Scenario) -> None:
+    """Wait until the relay has ended its grab of each input node, without pressing a button."""
+
+    async def is_grabbed() -> bool:
+        for path in scenario.input_nodes():
+            with closing(InputDevice(path)) as node:
+                try:
+                    node.grab()
+                except OSError:
+                    return True
+        return False
+
+    await until("the relay has ended its grab", is_grabbed, False.__eq__, logs=scenario.logs)
+
+
+async def tap_on_node(scenario: Scenario, recording: Recording) -> None:
+    """Press and release the button, and wait until the input nodes have reported both."""
+    code = ecodes.ecodes[scenario.model.button]
+    before = len(recording.events)
+    await scenario.controller.tap(scenario.model.button)
+    while [event.value for event in recording.events[before:] if event.code == code][-2:] != [1, 0]:
+        await recording.wait()
+
+
+async def _press_until_shared(scenario: Scenario, recording: Recording) -> None:
     """Press the button until the input nodes report it, which shows that the relay's grab ended.
 
     The kernel reveals a grab only by withholding events from other readers.

@@ -6,6 +6,7 @@ fixtures at the end, so it can run alone and in any order.
 
 from __future__ import annotations
 
+import re
 from collections.abc import AsyncIterator, Iterator
 from functools import partial
 from pathlib import Path
@@ -52,6 +53,13 @@ def installed(node_in_guest: Node, dongle: Dongle) -> Iterator[None]:
     install(node_in_guest)
     yield
     uninstall(node_in_guest)
+
+
+@pytest.fixture(scope="module")
+def has_taints(node_in_guest: Node) -> bool:
+    """Whether the API server keeps the taints of devices; the shards of other clusters differ."""
+    metrics = node_in_guest.kubectl("get", "--raw", "/metrics")
+    return not re.search(r'name="DRADeviceTaints".*\} 0$', metrics, re.MULTILINE)
 
 
 @pytest.fixture(scope="module")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import re
 
 import pytest
 import pytest_asyncio
@@ -44,13 +43,6 @@ def installed(node_in_guest, dongle):
 def claim() -> Object:
     """The claim that the plugin has printed at the last pairing."""
     return {}
-
-
-@pytest.fixture(scope="module")
-def has_taints(node_in_guest) -> bool:
-    """Whether the API server keeps the taints of devices; the shards of other clusters differ."""
-    metrics = node_in_guest.kubectl("get", "--raw", "/metrics")
-    return not re.search(r'name="DRADeviceTaints".*\} 0$', metrics, re.MULTILINE)
 
 
 @pytest_asyncio.fixture(loop_scope="module")

@@ -52,7 +52,7 @@ def claim(*requests, name="keys"):
 
 
 def selectors(stored):
-    requests = stored["spec"]["devices"].get("requests", ())
+    requests = stored["spec"]["devices"].get("requests") or ()
     options = (each for it in requests for each in it.get("firstAvailable") or [it["exactly"]])
     return [[it["cel"]["expression"] for it in each.get("selectors", ())] for each in options]
 
@@ -139,8 +139,7 @@ def test_only_the_requests_for_classes_of_this_driver_get_the_selector(schedulin
 
 def test_the_largest_claim_does_not_escape_through_the_cost_limit(scheduling, client):
     largest = claim(*[[option("bluetooth-input", *["true"] * 31)] * 8] * 32)
-    response = client.call("POST", CLAIMS + DRY_RUN, largest)
-    assert response.error or all(ADDED in found for found in selectors(response.body))
+    assert [found[-1] for found in admitted(client, largest)] == [ADDED] * 256
 
 
 @pytest.mark.parametrize("flags", [(), ("--server-side",)], ids=["client", "server"])

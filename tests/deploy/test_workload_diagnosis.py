@@ -17,6 +17,7 @@ import yaml
 from kubectl_bluetooth.cluster import read_cluster
 from kubectl_bluetooth.cluster.kubectl import Kubectl
 from kubectl_bluetooth.commands.doctor.workloads import findings
+from kubectl_bluetooth.model.variables import PROTON, SDL
 
 from harness.cluster.scheduling import NO_INPUT_NODE
 from harness.waiting import wait_until
@@ -611,7 +612,7 @@ def test_use_asks_before_it_removes_mounts_and_undo_puts_them_back_in_their_orde
         paths[3],
     ]
     assert pod["spec"]["containers"][0]["securityContext"]["privileged"]
-    assert pod["spec"]["containers"][0]["env"] == [{"name": "SDL_JOYSTICK_HIDAPI", "value": "0"}]
+    assert pod["spec"]["containers"][0]["env"] == [SDL.entry, PROTON.entry]
 
     den.plugin("use", "game", "--undo")
     (after,) = den.items("deployments")

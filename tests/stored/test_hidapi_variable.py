@@ -2,11 +2,11 @@
 
 import pytest
 from kubectl_bluetooth.commands.use.command import Options
-from kubectl_bluetooth.model.diagnosis.privilege import ADDED, HIDAPI
+from kubectl_bluetooth.model.variables import SDL
 
 from tools.compatibility.samples.workloads import CASES, run_use
 
-ON = {"name": HIDAPI, "value": "1"}
+ON = {"name": SDL.name, "value": "1"}
 
 
 def program_in(objects):
@@ -18,7 +18,7 @@ def use(objects, **options):
 
 
 def variables(objects):
-    return [entry["value"] for entry in program_in(objects)["env"] if entry["name"] == HIDAPI]
+    return [entry["value"] for entry in program_in(objects)["env"] if entry["name"] == SDL.name]
 
 
 @pytest.fixture
@@ -38,7 +38,7 @@ def set_another_value(objects):
 
 
 def take_the_variable_over(objects):
-    del objects[0]["metadata"]["annotations"][ADDED]
+    del objects[0]["metadata"]["annotations"][SDL.annotation]
 
 
 # What the user changes and the options of the next `use` -> the values of the variable afterwards.
@@ -61,5 +61,5 @@ def test_use_removes_only_its_own_variable(converted, change, options, values):
         change(converted)
     after = use(converted, **options)
     assert variables(after) == values
-    is_marked = ADDED in after[0]["metadata"].get("annotations", {})
+    is_marked = SDL.annotation in after[0]["metadata"].get("annotations", {})
     assert is_marked == (values == ["0"] and not change)

@@ -1,5 +1,5 @@
 # Lists all samples, to check them with one command: kubectl apply --dry-run=server -k deploy/samples
-# A dry run creates no namespace, so the namespace play of the sample access has to exist.
+# The sample access needs the namespace play.
 # To use a sample, apply its folder.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

@@ -1,17 +1,53 @@
 # Lets the group players pair controllers and use them in pods, all in the namespace play.
-# Each binding has the group in its name, so that a second group gets bindings of its own.
-apiVersion: v1
-kind: Namespace
+# The names contain the group, so that a second group gets objects of its own.
+#
+# A privileged pod, or a pod with a hostPath volume, could read every key and device of its node. So this policy
+# refuses all pods while the namespace has no Pod Security level that forbids them. The sample does not contain the
+# namespace with that label, because deleting the sample would then delete the users' workloads and volumes.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
 metadata:
-  name: play
-  labels:
-    # A privileged pod, or a pod with a hostPath volume, could read every key and device of its node.
-    pod-security.kubernetes.io/enforce: baseline
+  name: bluetooth-players-pod-security
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector:
+      matchLabels:
+        kubernetes.io/metadata.name: play
+    objectSelector: {}
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [CREATE, UPDATE]
+        resources: [pods, pods/ephemeralcontainers]
+        scope: "*"
+  matchConditions:
+    # A pod from before has to be able to end, which can need the removal of a finalizer.
+    - name: changes-what-runs
+      expression: oldObject == null || object.spec != oldObject.spec
+  validations:
+    - expression: >-
+        namespaceObject.metadata.?labels[?'pod-security.kubernetes.io/enforce'].orValue('')
+        in ['baseline', 'restricted']
+      reason: Forbidden
+      messageExpression: >-
+        'this namespace has to forbid privileged pods. Ask an administrator to run: kubectl label --overwrite namespace '
+        + request.namespace + ' pod-security.kubernetes.io/enforce=baseline'
+      message: this namespace needs the label pod-security.kubernetes.io/enforce=baseline
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: bluetooth-players-pod-security
+spec:
+  policyName: bluetooth-players-pod-security
+  validationActions: [Deny]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: bluetooth-pairing
+  name: bluetooth-players-pairing
   namespace: play
 rules:
   - apiGroups: [bluetooth.liken.sh]
@@ -26,7 +62,7 @@ metadata:
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: bluetooth-pairing
+  name: bluetooth-players-pairing
 subjects:
   - apiGroup: rbac.authorization.k8s.io
     kind: Group
@@ -64,7 +100,7 @@ spec:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: bluetooth-adapter-viewer
+  name: bluetooth-players-viewer
 rules:
   - apiGroups: [bluetooth.liken.sh]
     resources: [adapters, peripherals]
@@ -80,7 +116,7 @@ metadata:
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: bluetooth-adapter-viewer
+  name: bluetooth-players-viewer
 subjects:
   - apiGroup: rbac.authorization.k8s.io
     kind: Group

@@ -1000,6 +1000,11 @@ spec:
                 format: int64
                 minimum: 0
                 type: integer
+              operatorNamespace:
+                description: The operator's namespace. It cannot be deleted while
+                  this Peripheral exists.
+                maxLength: 63
+                type: string
               pairedAt:
                 description: The time of the pairing. Not set if the device was not
                   paired through a PairingRequest.
@@ -1054,3 +1059,240 @@ spec:
     storage: true
     subresources:
       status: {}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+  labels:
+    app.kubernetes.io/part-of: bluetooth.liken.sh
+  name: keys.bluetooth.liken.sh
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: params.?status.?operatorNamespace.orValue('') == oldObject.metadata.name
+    name: is-the-namespace-of-the-operator
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - DELETE
+      resources:
+      - namespaces
+      scope: '*'
+  paramKind:
+    apiVersion: bluetooth.liken.sh/v1alpha1
+    kind: Peripheral
+  validations:
+  - expression: has(dyn(params.metadata).deletionTimestamp) && size(params.?status.?claims.orValue([]))
+      == 0
+    message: 'this namespace contains the keys of paired Bluetooth devices. To delete
+      all pairings, follow "Delete everything" in docs/how-to/uninstall.md, which
+      begins with: kubectl delete crd -l app.kubernetes.io/part-of=bluetooth.liken.sh'
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+  labels:
+    app.kubernetes.io/part-of: bluetooth.liken.sh
+  name: uninstall.bluetooth.liken.sh
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: params.?status.?operatorNamespace.hasValue() && size(params.?status.?claims.orValue([]))
+      > 0
+    name: a-pod-has-the-controller
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+    - apiGroups:
+      - ""
+      - apps
+      - rbac.authorization.k8s.io
+      - apiextensions.k8s.io
+      apiVersions:
+      - v1
+      operations:
+      - DELETE
+      resources:
+      - serviceaccounts
+      - daemonsets
+      - roles
+      - rolebindings
+      - clusterroles
+      - clusterrolebindings
+      - customresourcedefinitions
+      scope: '*'
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - UPDATE
+      resources:
+      - nodes
+      - secrets
+      scope: '*'
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      resources:
+      - configmaps
+      scope: '*'
+  paramKind:
+    apiVersion: bluetooth.liken.sh/v1alpha1
+    kind: Peripheral
+  validations:
+  - expression: '!variables.uninstalls'
+    message: a claim still has a controller. Delete its pods, and try again
+    messageExpression: '''the claim '' + params.status.claims[0] + '' still has the
+      controller '' + params.metadata.name + ''. Delete its pods, or run "kubectl
+      bluetooth use WORKLOAD --undo", and try again. If the pods have'' + '' ended,
+      but their node is gone or its operator does not run, first run: kubectl patch
+      peripheral '' + params.metadata.name + '' --subresource=status --type=merge
+      -p \''{"status":{"claims":null}}\'''''
+    reason: Forbidden
+  variables:
+  - expression: '[oldObject, object].map(o, dyn(o).?metadata.?labels.orValue({}))'
+    name: oldAndNewLabels
+  - expression: request.name == params.?status.?node.orValue('') && variables.oldAndNewLabels.map(l,
+      l[?'bluetooth.liken.sh/radio'].orValue('') == 'true') == [true, false]
+    name: unlabelsItsNode
+  - expression: variables.oldAndNewLabels[1][?'status'].orValue('') == 'uninstalling'
+    name: marksHelmRecord
+  - expression: request.?namespace.orValue('') in ['', string(params.status.operatorNamespace)]
+    name: isOfThisInstallation
+  - expression: 'request.resource.resource == ''nodes'' ? variables.unlabelsItsNode
+      : request.resource.resource == ''secrets'' ? variables.marksHelmRecord : variables.isOfThisInstallation'
+    name: uninstalls
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+  labels:
+    app.kubernetes.io/part-of: bluetooth.liken.sh
+  name: keys.bluetooth.liken.sh
+spec:
+  paramRef:
+    parameterNotFoundAction: Allow
+    selector: {}
+  policyName: keys.bluetooth.liken.sh
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+  labels:
+    app.kubernetes.io/part-of: bluetooth.liken.sh
+  name: node-label.bluetooth.liken.sh
+spec:
+  matchResources:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector:
+      matchLabels:
+        bluetooth.liken.sh/radio: "true"
+    resourceRules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - UPDATE
+      resources:
+      - nodes
+      scope: '*'
+  paramRef:
+    parameterNotFoundAction: Allow
+    selector: {}
+  policyName: uninstall.bluetooth.liken.sh
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+  labels:
+    app.kubernetes.io/part-of: bluetooth.liken.sh
+  name: uninstall.bluetooth.liken.sh
+spec:
+  matchResources:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+    - apiGroups:
+      - ""
+      - apps
+      - rbac.authorization.k8s.io
+      apiVersions:
+      - v1
+      operations:
+      - DELETE
+      resourceNames:
+      - bluetooth-operator
+      - uinputrelay
+      resources:
+      - serviceaccounts
+      - daemonsets
+      - roles
+      - rolebindings
+      scope: '*'
+    - apiGroups:
+      - rbac.authorization.k8s.io
+      apiVersions:
+      - v1
+      operations:
+      - DELETE
+      resourceNames:
+      - bluetooth.liken.sh
+      resources:
+      - clusterroles
+      - clusterrolebindings
+      scope: '*'
+    - apiGroups:
+      - apiextensions.k8s.io
+      apiVersions:
+      - v1
+      operations:
+      - DELETE
+      resourceNames:
+      - adapters.bluetooth.liken.sh
+      - pairingrequests.bluetooth.liken.sh
+      - peripherals.bluetooth.liken.sh
+      resources:
+      - customresourcedefinitions
+      scope: '*'
+  paramRef:
+    parameterNotFoundAction: Allow
+    selector: {}
+  policyName: uninstall.bluetooth.liken.sh
+  validationActions:
+  - Deny

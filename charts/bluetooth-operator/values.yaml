@@ -108,8 +108,8 @@ web:
 # An upgrade never changes a class that exists, and Helm never deletes it. A tool that only renders the
 # chart, such as Argo CD, cannot see the class. Set this to false there if you write the class yourself.
 deviceClass: true
-# Create and update the CRDs. Helm never deletes them, because that would delete all Adapters and
-# Peripherals.
+# Create and update the CRDs and the policies that protect them. Helm never deletes them, because that
+# would delete all Adapters and Peripherals.
 crds: true
 
 # Requests and limits for each container. They are merged into the defaults that

@@ -1,5 +1,5 @@
-# The namespace and the kinds. They are separate from the installation, because deleting the namespace
-# deletes the Secrets with the Bluetooth keys, and deleting the kinds deletes all their objects.
+# The namespace, the kinds, and the policies that protect them. They are separate from the installation, because
+# deleting the namespace deletes the Secrets with the Bluetooth keys, and deleting the kinds deletes all their objects.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
@@ -7,6 +7,7 @@ resources:
   - adapters.yaml
   - peripherals.yaml
   - pairingrequests.yaml
+  - removal.yaml
 # To delete all kinds with one command: kubectl delete crd -l app.kubernetes.io/part-of=bluetooth.liken.sh
 labels:
   - pairs:

@@ -340,6 +340,11 @@ spec:
                   maxLength: 253
                   description: >-
                     The name of the Secret with the Bluetooth keys, in the operator's namespace.
+                operatorNamespace:
+                  type: string
+                  maxLength: 63
+                  description: >-
+                    The operator's namespace. It cannot be deleted while this Peripheral exists.
                 pairedAt:
                   type: string
                   format: date-time

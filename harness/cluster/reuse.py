@@ -63,10 +63,10 @@ class ReusedControlPlane:
             self._running.stop()
 
     def _empty(self, kubectl: Kubectl) -> None:
-        # The objects of a CRD disappear with it, but only if they have no finalizers.
+        # The objects of a CRD disappear with it, but only if they have no finalizers. And a policy
+        # refuses to delete the operator's namespace while a Peripheral exists.
         for crd in kubectl.get("customresourcedefinitions")["items"]:
-            found = _objects(kubectl, [crd["metadata"]["name"]])
-            _remove_finalizers(kubectl, found)
+            _delete(kubectl, _objects(kubectl, [crd["metadata"]["name"]]))
 
         def delete_the_rest() -> list[_Name]:
             found = _objects(kubectl, self._kinds)

@@ -90,6 +90,8 @@ async def test_a_gamepad_and_a_remote_return_at_a_press_and_reach_a_pod(
     await pad.start_pod()
     await pad.sleep()
     files = {controller.name: await go_files(controller) for controller in (pad, remote)}
+    # The pod stays, to stand for a pod of the Go operator, whose cluster has no such policy.
+    node.kubectl("delete", "validatingadmissionpolicy", "uninstall.bluetooth.liken.sh")
     await asyncio.to_thread(delete_everything, node)
 
     go = GoOperator(node.kubectl, pad.adapter, node.name)

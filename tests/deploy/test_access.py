@@ -6,7 +6,6 @@ because the API server reports that only after it has checked permissions and po
 
 from __future__ import annotations
 
-import json
 import re
 import subprocess
 from collections.abc import Iterator
@@ -24,6 +23,7 @@ RADIO, PAD = "04-4a-69-66-92-27", "a0-ab-51-33-b7-12"
 BOND = f"bluetooth-bond-{PAD}"
 FORBIDDEN = "is forbidden: User"
 QUOTA = "quota/bluetooth-objects"
+LEVEL = "pod-security.kubernetes.io/enforce"
 POLICY = "ValidatingAdmissionPolicy"
 DRA, BLUETOOTH = "/apis/resource.k8s.io/v1", "/apis/bluetooth.liken.sh/v1alpha1"
 
@@ -61,7 +61,6 @@ OBJECTS: dict[str, tuple[str, Object]] = {
         bluetooth("PairingRequest", "pad", adapter=RADIO),
     ),
     "own claim": (f"{DRA}/namespaces/play/resourceclaims", claim("bluetooth-input")),
-    "own claim on the radio": (f"{DRA}/namespaces/play/resourceclaims", claim("bluetooth-adapter")),
     "other claim": (f"{DRA}/namespaces/other/resourceclaims", claim("bluetooth-input")),
     "device class": (
         f"{DRA}/deviceclasses",
@@ -100,7 +99,6 @@ ROWS: list[tuple[str, str, str, str | None]] = [
     (TENANT, "read list", "device class", None),
     (TENANT, "read list", "slice of node here", None),
     (TENANT, ALL, "own claim", None),
-    (TENANT, ALL, "own claim on the radio", None),
     (TENANT, ALL, "other claim", FORBIDDEN),
     (TENANT, "create change delete", "device class", FORBIDDEN),
     (TENANT, ALL, "bond", FORBIDDEN),
@@ -124,11 +122,18 @@ ROWS: list[tuple[str, str, str, str | None]] = [
 ]
 
 
+def prepare(cluster, namespace):
+    """Create and label a namespace, as the README of the sample says."""
+    cluster.kubectl.apply(manifest("v1", "Namespace", namespace))
+    cluster.kubectl("label", "namespace", namespace, f"{LEVEL}=baseline")
+
+
 @pytest.fixture(scope="module")
 def users(
     client: ApiClient, operator: ApiClient, deployed: ControlPlane
 ) -> Iterator[dict[str, ApiClient]]:
     """A client for each kind of user, in a cluster with all objects of the table."""
+    prepare(deployed, "play")
     deployed.kubectl("apply", "-f", str(SAMPLES / "access"))
     deployed.kubectl("create", "namespace", "other")
     for namespace in ("play", "other"):
@@ -143,7 +148,8 @@ def users(
         client.delete(f"{folder}/{body['metadata']['name']}")
     # The namespace play stays, because test_apply.py needs it, and cannot use it while it ends.
     deployed.kubectl("delete", "-n", "play", "roles,rolebindings,quota", "--all")
-    deployed.kubectl("delete", "clusterrolebinding", "bluetooth-players-viewer")
+    for group in ("players", "kids", "crowd"):
+        deployed.kubectl("delete", "--ignore-not-found", "-f-", stdin=sample_for(group, "play"))
     deployed.kubectl("delete", "namespace", "other", "--wait=false")
 
 
@@ -200,6 +206,7 @@ def test_a_player_can_only_start_a_pod_without_privileges(users, of_container, o
 
 @pytest.mark.parametrize("namespace", ["play", "second"])
 def test_a_second_group_does_not_replace_the_first(users, deployed, namespace):
+    prepare(deployed, namespace)
     deployed.kubectl("apply", "-f", "-", stdin=sample_for("kids", namespace))
     deployed.kubectl("delete", "-n", namespace, QUOTA)
     for kind in ("rolebindings", "clusterrolebindings"):
@@ -207,13 +214,34 @@ def test_a_second_group_does_not_replace_the_first(users, deployed, namespace):
         names = [subject["name"] for item in bindings for subject in item.get("subjects", ())]
         assert names.count("players") == (2 if kind == "rolebindings" else 1)
         assert "kids" in names
-    labels = deployed.kubectl.get("namespace", namespace)["metadata"]["labels"]
-    assert labels["pod-security.kubernetes.io/enforce"] == "baseline"
+
+
+def test_the_sample_needs_a_pod_security_level_and_its_deletion_keeps_the_users_data(
+    client, deployed
+):
+    kubectl, sample = deployed.kubectl, sample_for("guests", "saves")
+    kubectl("create", "namespace", "saves")
+    kubectl("create", "configmap", "level-9", "-n", "saves")
+    kubectl("wait", "--for=create", "serviceaccount/default", "-n", "saves")
+    kubectl("apply", "-f-", stdin=sample)
+    guest = ApiClient(deployed.user_kubeconfig("guest", ["guests"]))
+    container = {"name": "game", "image": "game", "securityContext": {"privileged": True}}
+    pod = manifest("v1", "Pod", "game", spec={"containers": [container]})
+    path = f"/api/v1/namespaces/saves/pods{DRY_RUN}"
+    guest.post_until(lambda error: "Ask an administrator" in str(error), path, pod)
+    kubectl(*guest.call("POST", path, pod).error.split("run: kubectl ")[1].split())
+    guest.post_until(lambda error: "violates PodSecurity" in str(error), path, pod)
+
+    kubectl("delete", "-f-", stdin=sample)
+    guest.post_until(lambda error: FORBIDDEN in str(error), path, pod)
+    assert kubectl.get("namespace", "saves")["status"]["phase"] == "Active"
+    assert kubectl.get("configmap", "level-9", "-n", "saves")
 
 
 @pytest.mark.ci
 @pytest.mark.timeout(300)
 def test_the_sample_limits_the_pairing_requests_of_a_namespace(client, deployed):
+    prepare(deployed, "crowded")
     sample = sample_for("crowd", "crowded")
 
     def counts_requests():
@@ -243,13 +271,25 @@ def test_the_operator_cannot_create_a_token_that_never_expires(operator: ApiClie
     assert "only write Secrets of the type bluetooth.liken.sh/bond" in str(response.error)
 
 
-def test_the_radio_can_be_withheld_from_the_claims_of_a_namespace(
-    client: ApiClient, users: dict[str, ApiClient]
-) -> None:
-    hard = {"bluetooth-adapter.deviceclass.resource.k8s.io/devices": "0"}
-    quota = manifest("v1", "ResourceQuota", "no-radio", spec={"hard": hard})
-    folder, body = OBJECTS["own claim on the radio"]
-    second = json.loads(json.dumps(body)) | {"metadata": {"name": "second"}}
-    client.create("/api/v1/namespaces/play/resourcequotas", quota)
-    users[TENANT].post_until(lambda e: "exceeded quota" in str(e), folder + DRY_RUN, second)
-    client.delete("/api/v1/namespaces/play/resourcequotas/no-radio")
+@pytest.mark.parametrize("is_alternative", [False, True])
+def test_only_the_operators_namespace_can_claim_a_radio(client, users, is_alternative):
+    body = claim("bluetooth-adapter")
+    if is_alternative:
+        options = [{"name": name, "deviceClassName": name} for name in ("any", "bluetooth-adapter")]
+        body["spec"]["devices"]["requests"] = [{"name": "device", "firstAvailable": options}]
+    refused = users[TENANT].call("POST", f"{DRA}/namespaces/play/resourceclaims{DRY_RUN}", body)
+    assert "only the Bluetooth operator can use the class" in str(refused.error)
+    path = f"{DRA}/namespaces/bluetooth-system/resourceclaims{DRY_RUN}"
+    assert client.call("POST", path, body).error is None
+
+
+def test_likens_go_operator_can_claim_a_radio(client, deployed):
+    kubectl, name = deployed.kubectl, "go-operator"
+    kubectl("create", "namespace", name)
+    rule = ("--verb=update", "--resource=adapters.bluetooth.liken.sh/status")
+    kubectl("create", "clusterrole", name, *rule)
+    account = f"--serviceaccount={name}:bluetooth-operator"
+    kubectl("create", "clusterrolebinding", name, f"--clusterrole={name}", account)
+    path = f"{DRA}/namespaces/{name}/resourceclaims{DRY_RUN}"
+    client.post_until(lambda error: error is None, path, claim("bluetooth-adapter"))
+    kubectl("delete", "clusterrolebinding,clusterrole,namespace", name, "--wait=false")

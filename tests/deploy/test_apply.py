@@ -38,8 +38,8 @@ def test_a_generated_file_is_accepted_with_strict_validation(
 
 @pytest.fixture(scope="module")
 def play(deployed: ControlPlane) -> None:
-    """The namespace of the sample access, which a dry run does not create."""
-    deployed.kubectl.apply(manifests.find(SAMPLES, "Namespace", "play"))
+    """The namespace of the sample access, which the administrator creates."""
+    deployed.kubectl.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "play"}})
 
 
 @pytest.mark.usefixtures("play")
@@ -78,7 +78,7 @@ def test_an_overlay_can_replace_all_images(deployed: ControlPlane, tmp_path: Pat
 
 def test_the_policies_compile_without_warnings(deployed: ControlPlane) -> None:
     policies = deployed.kubectl.get("validatingadmissionpolicies")["items"]
-    assert len(policies) == 9
+    assert len(policies) == 12
     for policy in policies:
         deployed.kubectl(
             "wait",
@@ -94,7 +94,8 @@ def test_the_policies_compile_without_warnings(deployed: ControlPlane) -> None:
 def test_a_second_apply_without_server_side_reports_no_change(deployed: ControlPlane) -> None:
     """Argo CD compares in the same way, and would show the policies as OutOfSync."""
     names = ("policy", "evictions", "warnings", "mounts")
-    files = (DEPLOY / f"base/{name}.yaml" for name in names)
+    files = [DEPLOY / f"base/{name}.yaml" for name in names]
+    files += [DEPLOY / "crds/removal.yaml", DEPLOY / "overlays/liken/policy.yaml"]
     command = ("apply", *(f"--filename={path}" for path in files))
     deployed.kubectl(*command)
     assert {line.split()[-1] for line in deployed.kubectl(*command).splitlines()} == {"unchanged"}

@@ -51,6 +51,11 @@ def comparable(text):
     return objects
 
 
+UNINSTALL_GUARDS = (
+    ("ConfigMap", "bluetooth-uninstall"),
+    ("ValidatingAdmissionPolicyBinding", "helm-hook.bluetooth.liken.sh"),
+    ("ValidatingAdmissionPolicyBinding", "helm-record.bluetooth.liken.sh"),
+)
 EVERYTHING = dict.fromkeys(
     (
         "encryptedKeys",
@@ -111,7 +116,10 @@ def test_the_chart_renders_what_kustomize_builds(
         built["Namespace", "bluetooth-web"]["metadata"]["annotations"] = {
             "helm.sh/resource-policy": "keep"
         }
-    assert comparable(rendered({**values, "crds": False, "deviceClass": False})) == built
+    chart = comparable(rendered({**values, "crds": False, "deviceClass": False}))
+    for only_for_helm in UNINSTALL_GUARDS:
+        del chart[only_for_helm]
+    assert chart == built
 
 
 @pytest.mark.quick
@@ -121,11 +129,8 @@ def test_it_adds_the_crds_which_helm_keeps_and_the_class_but_no_namespace():
         f"{CRDS.read_text()}---\n{(SAMPLES / 'bluetooth-input/deviceclass.yaml').read_text()}"
     )
     del expected["Namespace", NAMESPACE]
-    for (kind, _), item in expected.items():
-        if kind == "CustomResourceDefinition":
-            item["metadata"]["annotations"]["helm.sh/resource-policy"] = "keep"
-        if kind == "DeviceClass":
-            item["metadata"]["annotations"] = {"helm.sh/resource-policy": "keep"}
+    for item in expected.values():
+        item["metadata"].setdefault("annotations", {})["helm.sh/resource-policy"] = "keep"
     assert whole == bare | expected
 
 

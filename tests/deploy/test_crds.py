@@ -291,6 +291,7 @@ COMPLETE_STATUS: dict[str, Object] = {
         "inputs": ["accelerometer", "joystick", "touchpad"],
         "claims": ["games/living-room-pad"],
         "secret": f"bluetooth-bond-{PAD}",
+        "operatorNamespace": "bluetooth-system",
         "pairedAt": NOW,
         "request": "default/pad",
         "conditions": [

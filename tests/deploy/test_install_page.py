@@ -24,7 +24,7 @@ PAD = "peripheral/a0-ab-51-33-b7-12"
 def commands(page: Path, heading: str) -> list[list[str]]:
     """Return the arguments of the first kubectl commands under a heading of a page."""
     text = block(page, heading, containing="kubectl")
-    found = re.findall(r"^kubectl (.+)$", text, re.MULTILINE)
+    found = re.findall(r"^kubectl (.+?)(?: &&)?$", text, re.MULTILINE)
     assert found
     return [shlex.split(command.replace("NODE", "here")) for command in found]
 

@@ -347,7 +347,8 @@ def test_the_install_page_names_every_component() -> None:
 def test_deleting_the_installation_keeps_the_bonds(variant: Path) -> None:
     """The Secrets end with their namespace, and the Peripherals with their kind."""
     apart = {"Namespace", "CustomResourceDefinition"}
-    assert {obj["kind"] for obj in manifests.objects(CRDS)} == apart
+    policies = {"ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"}
+    assert {obj["kind"] for obj in manifests.objects(CRDS)} == apart | policies
     assert not apart & {obj["kind"] for obj in manifests.objects(variant)}
 
 

@@ -176,7 +176,7 @@ def test_the_operator_claims_all_radios_of_its_node(scheduling: Scheduling) -> N
 def test_the_operator_waits_while_another_pod_has_a_radio(
     scheduling: Scheduling, client: ApiClient
 ) -> None:
-    folder = "/apis/resource.k8s.io/v1/namespaces/default/resourceclaims"
+    folder = "/apis/resource.k8s.io/v1/namespaces/bluetooth-system/resourceclaims"
     result = {"request": "radio", "driver": "liken.sh", "pool": NODE, "device": "usb-1-4"}
     requests = [{"name": "radio", "exactly": {"deviceClassName": "bluetooth-adapter"}}]
     claim: Object = {

@@ -563,6 +563,38 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: radios.bluetooth.liken.sh
+spec:
+  failurePolicy: Fail
+  matchConditions:
+  - expression: object.spec.?devices.?requests.orValue([]).exists(r, r.?exactly.?deviceClassName.orValue('')
+      == 'bluetooth-adapter' || r.?firstAvailable.orValue([]).exists(s, s.deviceClassName
+      == 'bluetooth-adapter'))
+    name: claims-a-radio
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+    - apiGroups:
+      - resource.k8s.io
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      resources:
+      - resourceclaims
+      scope: '*'
+  validations:
+  - expression: '[''patch'', ''update''].exists(verb, authorizer.serviceAccount(request.namespace,
+      ''bluetooth-operator'') .group(''bluetooth.liken.sh'').resource(''adapters'').subresource(''status'').check(verb).allowed())'
+    message: only the Bluetooth operator can use the class bluetooth-adapter, which
+      gives a pod the radio itself. To get a controller, use the class bluetooth-input
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: spelling.bluetooth.liken.sh
 spec:
   failurePolicy: Ignore
@@ -836,6 +868,15 @@ metadata:
   name: parameters.bluetooth.liken.sh
 spec:
   policyName: parameters.bluetooth.liken.sh
+  validationActions:
+  - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: radios.bluetooth.liken.sh
+spec:
+  policyName: radios.bluetooth.liken.sh
   validationActions:
   - Deny
 ---

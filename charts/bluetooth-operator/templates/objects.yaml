@@ -16,7 +16,7 @@
 {{- include "bluetooth.everyPod" $arguments -}}
 {{- if eq $object.metadata.name "bluetooth-operator" }}{{ include "bluetooth.keepsKeyFile" $arguments }}{{ end -}}
 {{- include "bluetooth.podValues" (dict "template" $object.spec.template "values" $.Values "prefix" "") -}}
-{{- else if eq $object.kind "CustomResourceDefinition" -}}
+{{- else if eq $name "crds" -}}
 {{- $_ := set $object.metadata.annotations "helm.sh/resource-policy" "keep" -}}
 {{- end -}}
 {{- /* The namespace has the keys, so it must outlive every release. */ -}}

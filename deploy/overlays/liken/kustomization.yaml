@@ -6,6 +6,7 @@ resources:
   - ../../base
   - deviceclass.yaml
   - claim.yaml
+  - policy.yaml
 patches:
   - path: operator.yaml
   - path: relay.yaml

@@ -78,3 +78,9 @@ def test_unpairing_ends_the_open_request_of_a_gone_node(build, deleting, phase):
 
 def test_only_the_leader_refuses_a_request_for_an_unknown_radio(build):
     assert actions(build, request={"adapter": OTHER_RADIO.dashes}, operators=None) == []
+
+
+def test_the_leader_reports_its_namespace_for_a_gone_node_so_that_an_old_one_can_be_deleted(build):
+    planned = (it.action for it in actions(build))
+    (write,) = (it for it in planned if it.resource.kind == "Peripheral")
+    assert write.status.operator_namespace == "bluetooth-system"

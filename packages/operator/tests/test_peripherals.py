@@ -112,6 +112,7 @@ def test_the_status_has_everything_that_is_known(build: Any) -> None:
         input_kind="gamepad",
         claims=("games/claim-c1",),
         secret="bluetooth-bond-a0-ab-51-33-b7-12",
+        operator_namespace="bluetooth-system",
         paired_at="2027-01-15T07:30:00Z",
         request="games/pad",
         observed_generation=1,

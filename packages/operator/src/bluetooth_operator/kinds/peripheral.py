@@ -67,6 +67,8 @@ class PeripheralStatus:
     player: int | None = None
     last_connected_at: str = renamed("lastConnectedAt", "")
     secret: str = ""
+    # The policies in deploy/crds/removal.yaml protect this namespace and the installation in it.
+    operator_namespace: str = renamed("operatorNamespace", "")
     paired_at: str = renamed("pairedAt", "")
     request: str = ""
     observed_generation: int = renamed("observedGeneration", 0)

@@ -181,6 +181,7 @@ def write(
     known = peripheral.status.conditions
     status = replace(
         status,
+        operator_namespace=world.namespace,
         observed_generation=generation,
         conditions=settle(conditions, known, generation, world.now),
     )

@@ -1,9 +1,12 @@
 """`./install undo`, with and without a cluster."""
 
+import json
+
 import pytest
 
 from harness.cluster.kubectl import Kubectl
 from harness.scenario.installer import NAME, RADIO_LABEL
+from harness.waiting import wait_until
 from tools.manifests import UNINSTALL_PAGE
 
 pytestmark = [pytest.mark.api, pytest.mark.timeout(900)]
@@ -50,6 +53,33 @@ def test_undo_waits_for_the_players_and_keeps_the_pairings(node):
     assert node.bluetooth() == {"active", "blocked"}
     assert not (node.folder / MARK).exists()
     node.kubectl("get", *BOND)
+
+
+@pytest.mark.long("installer")
+@pytest.mark.parametrize("is_last", [True, False], ids=["the last node", "one of two nodes"])
+def test_undo_is_not_stopped_by_ended_claims_that_no_operator_has_removed(node, is_last):
+    node.succeed("./install")
+    if not is_last:
+        node.add_radio_node("kitchen")
+    kubectl = node.kubectl
+    kind = {"apiVersion": "bluetooth.liken.sh/v1alpha1", "kind": "Peripheral", "spec": {}}
+    pads = {"a0-ab-51-33-b7-01": "kitchen", "a0-ab-51-33-b7-02": NAME, "a0-ab-51-33-b7-03": None}
+    for pad, place in pads.items():
+        kubectl.apply(kind | {"metadata": {"name": pad}})
+        status = {"node": place, "operatorNamespace": "bluetooth-system", "claims": ["default/pad"]}
+        if place:
+            patch = json.dumps({"status": status})
+            kubectl("patch", "peripheral", pad, "--subresource=status", "--type=merge", "-p", patch)
+    unlabel = f"kubectl label node {NAME} {RADIO_LABEL}- --dry-run=server"
+    wait_until(
+        lambda: "still has" in node.run(unlabel).stderr, "a refusal", seconds=120, interval=1
+    )
+
+    assert "The pairings and the chosen components stay" in node.succeed("./install undo")
+    assert bool(kubectl.get("daemonsets", "-A")["items"]) is not is_last
+    in_kitchen = kubectl.get("peripheral", "a0-ab-51-33-b7-01")["status"]
+    assert ("claims" in in_kitchen) is not is_last
+    kubectl("delete", "peripherals", "--all")  # or the fixture could not delete the DaemonSets
 
 
 @pytest.mark.long("installer")

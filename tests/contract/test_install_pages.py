@@ -158,6 +158,51 @@ async def test_the_script_installs_updates_rolls_back_and_uninstalls(clone, pad,
     await release_the_objects(clone)
 
 
+@pytest.mark.long("install")
+async def test_undo_without_the_cluster_ends_the_container_that_has_the_gamepad(
+    clone, pad, product
+):
+    await clone.type("sudo ./install --with prepare-node")
+    await pair_and_play(pad)
+    bystander = pad.pod_manifest("bystander")
+    del bystander["spec"]["resourceClaims"], bystander["spec"]["containers"][0]["resources"]
+    bystander["spec"]["securityContext"] = {}
+    bystander["spec"]["containers"][0]["securityContext"] = {"privileged": True, "runAsUser": 0}
+    await pad.api.create(PODS, bystander)
+    privileged = await pad.wait_until_started("bystander")
+    player = await pad.api.get(PODS, "player", pad.namespace)
+    assert has_process(player)
+
+    try:
+        output = await clone.type("sudo env KUBECONFIG=/dev/null ./install undo")
+        assert f"Delete the pods of these claims: {pad.namespace}/pad" in output
+        assert (has_process(player), has_process(privileged)) == (False, True)
+        await pad.wait_for(
+            "the kubelet cannot start the player again",
+            PODS,
+            "player",
+            lambda pod: "unresolvable CDI devices" in json.dumps(pod["status"]),
+            pad.namespace,
+            120,
+        )
+    finally:
+        await pad.api.delete(PODS, "bystander", pad.namespace)
+        await clone.type("sudo ./install")
+        await pad.end_pod()
+    await clone.type("sudo ./install undo")
+    await release_the_objects(clone)
+
+
+def has_process(pod):
+    identifier = pod["status"]["containerStatuses"][0]["containerID"].rpartition("/")[2]
+    return (
+        subprocess.run(
+            f"grep -qs {identifier} /proc/[0-9]*/cgroup", shell=True, check=False
+        ).returncode
+        == 0
+    )
+
+
 @pytest.fixture
 def blocked_radio(dongle):
     subprocess.run(["rfkill", "block", "bluetooth"], check=True)

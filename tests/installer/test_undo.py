@@ -5,7 +5,7 @@ import json
 import pytest
 
 from harness.cluster.kubectl import Kubectl
-from harness.scenario.installer import NAME, RADIO_LABEL
+from harness.scenario.installer import NAME, RADIO_LABEL, ROOT
 from harness.waiting import wait_until
 from tools.manifests import UNINSTALL_PAGE
 
@@ -138,7 +138,7 @@ def test_a_node_that_was_prepared_without_a_record_gets_a_running_service(node):
 
 
 # container POD NAME FOLDER starts a process with the mounts that a kubelet gives it.
-CONTAINERS = """
+START = """
 mkfifo /run/started
 container() {
     log=/var/lib/kubelet/pods/$1/containers/$2/0a1b2c3d
@@ -146,20 +146,67 @@ container() {
     unshare --mount sh -ec "mount --bind $3 $3; mount -t tmpfs tmpfs /dev; touch /dev/termination-log
         mount --bind $log /dev/termination-log; echo >/run/started; exec sleep 600" &
     read -r _ </run/started
-    echo "$! $1/$2" >>/run/containers
+    echo "$! $1/$2" >>/run/processes
 }
+"""
+UNDO = """
+./install undo >&2
+while read -r process name; do ! grep -qs sleep "/proc/$process/cmdline" || echo "$name"; done </run/processes
+"""
+CONTAINERS = """
 container operator bluetoothd /var/lib/bluetooth.liken.sh
 container operator media-bus /run/bluetooth.liken.sh/dbus
 container relay relay /run/bluetooth.liken.sh
 container speaker operator /run/bluetooth.liken.sh/dbus
 container mail relay /run/mail
 container debug shell /run/bluetooth.liken.sh
-./install undo >&2
-while read -r process name; do ! grep -qs sleep "/proc/$process/cmdline" || echo "$name"; done </run/containers
 """
 
 
 @pytest.mark.quick
 def test_undo_stops_only_our_containers(node):
     node.program("kubectl", "exit 1")
-    assert node.succeed(CONTAINERS).split() == ["speaker/operator", "mail/relay", "debug/shell"]
+    assert node.succeed(START + CONTAINERS + UNDO).split() == [
+        "speaker/operator",
+        "mail/relay",
+        "debug/shell",
+    ]
+
+
+TASKS = "run/k3s/containerd/io.containerd.runtime.v2.task/k8s.io"
+OUR_DEVICE = {"allow": True, "type": "c", "major": 13, "minor": 73, "access": "rw"}
+DEVICE_RULES = {
+    "game/player": OUR_DEVICE,
+    "game/sidecar": {"allow": False, "access": "rwm"},
+    "agent/privileged": {"allow": True, "access": "rwm"},
+    "kiosk/usb": OUR_DEVICE | {"minor": 730},
+    "crio/player": OUR_DEVICE,
+}
+
+
+@pytest.mark.quick
+def test_undo_without_the_cluster_stops_exactly_the_containers_with_our_devices(node):
+    node.program("kubectl", "exit 1")
+    (claim,) = (ROOT / "tests/stored/0.6.0/cdi-players").iterdir()
+    node.write(f"run/cdi/{claim.name}", claim.read_text())
+    node.write("run/cdi/bluetooth.liken.sh-media-bus.json", "{}")
+    node.write("run/cdi/gpu.example.com-1.json", claim.read_text().replace(": 73", ": 730"))
+    node.program("containerd-shim", "echo >/run/started; sleep 600; :")
+    commands = f"(cd /{TASKS}/0; exec containerd-shim) & read -r _ </run/started\n"
+    for number, (name, rule) in enumerate(DEVICE_RULES.items()):
+        pod, container = name.split("/")
+        log = {"source": f"/var/lib/kubelet/pods/{pod}/containers/{container}/0a1b2c3d"}
+        configuration = {"mounts": [log], "linux": {"resources": {"devices": [rule]}}}
+        if pod == "crio":
+            folder = f"run/containers/storage/overlay-containers/{number}/userdata"
+            node.write(f"{folder}/config.json", json.dumps(configuration, indent="\t"))
+        else:
+            node.write(f"{TASKS}/{number}/config.json", json.dumps(configuration))
+        commands += f"container {pod} {container} /run/{pod}\n"
+
+    done = node.run(START + commands + UNDO)
+
+    assert done.stdout.split() == ["game/sidecar", "agent/privileged", "kiosk/usb"], done.stderr
+    assert "Delete the pods of these claims: games/pad\n" in done.stderr
+    left = {file.name for file in (node.folder / "run/cdi").iterdir()}
+    assert left == {"bluetooth.liken.sh-media-bus.json", "gpu.example.com-1.json"}

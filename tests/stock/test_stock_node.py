@@ -200,7 +200,7 @@ def undo_without_the_cluster(node):
     assert "refused" in node.run("sudo kubectl get nodes")[1]
     assert with_processes(node, containers) >= {"bluetoothd", "operator", "relay", "player"}
     assert re.search("DaemonSets.* remain", node.type("sudo ./install undo"))
-    assert with_processes(node, containers) == {"player"}
+    assert with_processes(node, containers) == set()
     node.type(f"sudo test -e {MARK}")
     assert node.type("systemctl is-enabled bluetooth") == "enabled"
     assert node.type("systemctl is-active bluetooth") == "active"

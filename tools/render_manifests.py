@@ -28,6 +28,7 @@ COPIES = {
     "liken-status.yaml": "components/liken-status/operator.yaml",
     "trusted-sound-server.yaml": "components/trusted-sound-server/operator.yaml",
     "prepare-node.yaml": "components/prepare-node/operator.yaml",
+    "prepare-node-relay.yaml": "components/prepare-node/relay.yaml",
     "prepare-node.sh": "components/prepare-node/prepare-node.sh",
     **{f"web-{name}": f"components/web/{name}" for name in ("page.yaml", "access.yaml")},
     "metrics.yaml": "monitoring/operator.yaml",

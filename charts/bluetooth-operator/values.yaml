@@ -41,6 +41,9 @@ selinux: false
 # Prepare each node with a privileged container, which loads the kernel modules and stops the node's
 # own Bluetooth service. Use this for nodes that you cannot log in to.
 prepareNode: false
+# What may lose Bluetooth when that container stops the node's own service: `keyboards`, `programs`
+# or both. The container refuses any other loss: docs/start/gitops.md.
+prepareNodeDisconnects: []
 # Encrypt the Bluetooth keys in their Secrets. First put a key file on each node with a radio:
 # docs/how-to/encryption.md.
 encryptedKeys: false

@@ -83,17 +83,19 @@ check_cluster() {
     done
 }
 
-# Prints a warning and stores it in $rbac_warning if every pod may read Secrets. The check
-# impersonates a service account that does not exist, and therefore has only the rights that every
-# pod has.
-warn_without_rbac() {
+# Fails if every pod may read Secrets. An update that adds no keys only sets $rbac_warning: its keys
+# are exposed already, and a refusal would keep security fixes away. The check impersonates a
+# service account that does not exist, and therefore has only the rights that every pod has.
+check_rbac() {
     rbac_warning=''
     kubectl auth can-i get secrets -n "$namespace" --as=system:serviceaccount:bluetooth-check:nobody \
         >/dev/null 2>&1 || return 0
-    rbac_warning="Warning: every pod of this cluster can read the Bluetooth keys, because an account without rights \
-may read Secrets. Some admission policies of the operator then have no effect, and the web page does not start. On \
-MicroK8s, run: sudo microk8s enable rbac. For other clusters, see docs/start/kubectl.md."
-    say "$rbac_warning"
+    problem="every pod of this cluster can read Secrets, and therefore the Bluetooth keys. On MicroK8s, run: \
+sudo microk8s enable rbac. For other clusters, see docs/start/kubectl.md."
+    installed=$(installed_images)
+    [ -n "$installed" ] || fail "$problem"
+    ! $is_import_due || fail "$problem To update without importing this node's keys, add --no-import."
+    rbac_warning="Warning: $problem"
 }
 
 check_migrated() {

@@ -1,9 +1,7 @@
-# Checking that this node meets the requirements, telling the user which paired devices will stop
-# working, and preparing the node.
+# Checking that this node meets the requirements, and preparing it.
 
 PREPARE=deploy/components/prepare-node/prepare-node.sh
 RADIO_SECONDS=20
-ANOTHER_KEYBOARD="If you need such a keyboard to use this node, first plug in another keyboard or log in with SSH."
 
 check_node() {
     [ "$(getconf LONG_BIT)" = 64 ] || fail "this is a 32-bit system. Install a 64-bit one."
@@ -74,66 +72,11 @@ print("unconfigured" if flags & HCI_RAW else "answered" if acl_mtu else "silent"
 END
 }
 
-# Prints one line for each bond of the node's own bluetoothd, keyboards first. The file format is
-# from BlueZ, doc/settings-storage.txt. A device is a keyboard if its appearance is 0x03c1, or if
-# its class of device is of the major class 5 with bit 6 set (Assigned Numbers, 2.6 and 2.8).
-paired_devices() {
-    for info in /var/lib/bluetooth/*/*/info; do
-        [ -f "$info" ] || continue
-        LC_ALL=C awk '
-            { sub(/^[ \t]+/, ""); sub(/[ \t\r]+$/, ""); sub(/[ \t]*=[ \t]*/, "=") }
-            /^\[(LinkKey|(Peripheral|Slave)?LongTermKey)\]/ || /^CablePairing=true/ { bonded = 1 }
-            /^Name=/ { name = substr($0, 6) }
-            /^Alias=/ { alias = substr($0, 7) }
-            tolower($0) ~ /^(appearance=0x03c1|class=0x..[02468ace]5[4-7c-f].)$/ { keyboard = 1 }
-            END {
-                split(FILENAME, folders, "/")
-                if (bonded) print "   ", keyboard ? "KEYBOARD" : "device  ", folders[6], alias != "" ? alias : name
-            }' "$info"
-    done | printable | LC_ALL=C sort -u
-}
-
-may_ask() { [ -t 0 ] && ! $yes; }
-
-answer_to() {
-    printf '%s ' "$1" >&2
-    read -r answer || answer=no
-    printf %s "$answer" | tr '[:upper:]' '[:lower:]'
-}
-
-confirm() {
-    may_ask || return 0
-    is_in "$(answer_to "$1 [y/N]")" 'y yes' || fail "cancelled. The node keeps its Bluetooth service."
-}
-
-confirm_paired_devices() {
-    if [ "$(systemctl is-enabled bluetooth.service 2>/dev/null)" = masked ]; then
-        systemctl is-active --quiet bluetooth.service || return 0
-    fi
-    if [ "$action" = install ] && is_on host-bus; then
-        say "This will replace the node's Bluetooth service. Its programs keep Bluetooth."
-    else
-        say "This will stop the node's Bluetooth service. Its programs, such as Home Assistant, lose Bluetooth \
-unless you add the component host-bus: docs/start/host-bus.md."
-    fi
-    devices=$(paired_devices)
-    [ -n "$devices" ] || return 0
-    say "These devices are paired with the node:"
-    printf '%s\n' "$devices"
-    offer_import
-    if [ -n "$import" ]; then
-        say "Imported keyboards and mice go on working on the node. Gamepads and remotes then work only in pods."
-    else
-        say "They will stop working until you run sudo ./install undo."
-        case $devices in '    KEYBOARD'*) say "$ANOTHER_KEYBOARD" ;; esac
-    fi
-    confirm 'Continue?'
-}
-
 prepare_node() {
     say "Preparing this node"
     rm -f "$STATE/disabled"
-    sh $PREPARE
+    # confirm_losses has settled both before the build.
+    DISCONNECT=keyboards,programs sh $PREPARE
     has_radio || wait_for_radio
 }
 

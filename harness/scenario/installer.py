@@ -1,8 +1,8 @@
 """A fake node on which `./install` can run without changing this computer.
 
 kubectl, the API server and containerd are real. The node gets its own mount and PID namespaces, and
-what it writes stays in a folder of the test. docker, k3s, modprobe and systemctl are scripts that
-log their calls to a file.
+what it writes stays in a folder of the test. busctl, docker, k3s, modprobe and systemctl are
+scripts that log their calls to a file.
 """
 
 from __future__ import annotations
@@ -89,11 +89,13 @@ class InstallerNode:
         shutil.copy(ROOT / "install", self.clone)
         self.write("service/active")
         self.write("calls")
+        (self.folder / "run/cdi").mkdir()
         tested = (ROOT / "deploy/images/bluetooth-bluetoothd/bluez/tested").read_text().split()[-1]
         self.write("bluez", f"{tested}-1 2027-01-01\n{tested}\n")
         self.program("docker", _DOCKER)
         self.program("k3s", f'[ "$1" = ctr ] && shift && exec {shlex.join(self.ctr)} "$@"')
         self.program("python3", f'exec {sys.executable} -S "$@"')  # without any packages
+        self.program("busctl", "echo 'a{oa{sa{sv}}} 0'")
         self.program("modprobe")
         self.program("udevadm")
         self.program("systemctl", _SYSTEMCTL)

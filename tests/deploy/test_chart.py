@@ -123,6 +123,20 @@ def test_the_chart_renders_what_kustomize_builds(
 
 
 @pytest.mark.quick
+def test_the_preparation_learns_which_losses_are_allowed():
+    values = {
+        "prepareNode": True,
+        "prepareNodeDisconnects": ["keyboards", "programs"],
+        "hostBus": True,
+    }
+    template = comparable(rendered(values))["DaemonSet", "bluetooth-operator"]["spec"]["template"]
+    variables = {item["name"]: item for item in template["spec"]["initContainers"][0]["env"]}
+    assert variables["DISCONNECT"]["value"] == "keyboards,programs"
+    annotation = variables["HOST_BUS"]["valueFrom"]["fieldRef"]["fieldPath"].split("'")[1]
+    assert template["metadata"]["annotations"][annotation] == "true"
+
+
+@pytest.mark.quick
 def test_it_adds_the_crds_which_helm_keeps_and_the_class_but_no_namespace():
     whole, bare = (comparable(rendered({"crds": on, "deviceClass": on})) for on in (True, False))
     expected = comparable(

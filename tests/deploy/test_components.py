@@ -114,3 +114,10 @@ def test_a_node_is_prepared_before_bluetoothd_starts(build: Build) -> None:
     containers = manifests.containers(pod(build(LIKEN, "prepare-node")))
     assert list(containers)[:3] == ["prepare-node", "bluetoothd", "operator"]
     assert containers["prepare-node"]["image"] == containers["bluetoothd"]["image"]
+
+
+def test_the_relay_hides_no_keyboard_from_a_node_that_is_not_prepared(build: Build) -> None:
+    objects = build(LIKEN, "prepare-node")
+    (waiting,) = pod(objects, "uinputrelay")["initContainers"]
+    assert waiting["image"] == manifests.containers(pod(objects))["bluetoothd"]["image"]
+    assert "until [ -e /modules-load.d/bluetooth.liken.sh.conf ]" in waiting["command"][-1]

@@ -27,8 +27,8 @@ def paired(node):
     return node
 
 
-def test_the_paired_devices_are_named_before_the_first_build_and_a_script_goes_on(paired):
-    output = paired.succeed("./install node").partition("Building")[0]
+def test_the_paired_devices_are_named_before_the_first_build(paired):
+    output = paired.succeed("./install node --disconnect keyboards").partition("Building")[0]
     assert re.findall("^    (.*)", output, re.MULTILINE) == [
         "KEYBOARD 22:22:22:22:22:22 Küche",
         "KEYBOARD 33:33:33:33:33:33 MX Keys",
@@ -38,7 +38,13 @@ def test_the_paired_devices_are_named_before_the_first_build_and_a_script_goes_o
 
 
 @pytest.mark.parametrize(
-    ("option", "keys", "goes_on"), [("", "\n", False), ("", "y\n", True), ("--yes", "", True)]
+    ("option", "keys", "goes_on"),
+    [
+        ("", "\n", False),
+        ("", "y\n", True),
+        ("--yes", "", False),
+        ("--yes --disconnect=keyboards", "", True),
+    ],
 )
 def test_on_a_terminal_it_asks_first(paired, option, keys, goes_on):
     with Terminal(*paired.command(f"./install node {option}"), environment=os.environ) as terminal:

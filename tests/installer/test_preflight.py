@@ -74,17 +74,3 @@ def test_the_page_tolerates_the_taints_with_which_its_node_evicts_pods(node):
     assert "every pod of this cluster" not in said
     pod = node.kubectl.get("deployment", "bluetooth-web", WEB)["spec"]["template"]["spec"]
     assert pod["tolerations"][-1] == {"key": "kiosk", "operator": "Exists"}
-
-
-def test_the_installer_only_warns_if_every_pod_may_read_secrets(node):
-    binding = ("clusterrolebinding", "everybody")
-    node.kubectl(
-        "create", *binding, "--clusterrole=cluster-admin", "--group=system:serviceaccounts"
-    )
-    try:
-        said = node.succeed("./install")
-    finally:
-        node.kubectl("delete", *binding)
-    before_the_build = said.partition("Building")[0]
-    assert "sudo microk8s enable rbac" in before_the_build
-    assert "sudo microk8s enable rbac" in said.splitlines()[-1]

@@ -15,6 +15,16 @@ spec:
             # Without it systemctl does nothing in a chroot.
             - name: SYSTEMD_IGNORE_CHROOT
               value: "1"
+            # What may lose Bluetooth when the node's own service stops: "keyboards", "programs" or
+            # "keyboards,programs". The container refuses any other loss.
+            - name: DISCONNECT
+              value: ""
+            # With the component host-bus, the programs of the node lose nothing.
+            - name: HOST_BUS
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.annotations['bluetooth.liken.sh/host-bus']
+          terminationMessagePolicy: FallbackToLogsOnError
           # Privileged, to load kernel modules and to tell systemd to stop a service.
           securityContext:
             runAsUser: 0

@@ -4,7 +4,7 @@
 {{- define "bluetooth.add" -}}
 {{- $patch := (fromYaml .patch).spec.template.spec -}}
 {{- range $key := list "initContainers" "volumes" -}}
-{{- with get $patch $key }}{{ $_ := set $.pod $key (concat . (get $.pod $key)) }}{{ end -}}
+{{- with get $patch $key }}{{ $_ := set $.pod $key (concat . (get $.pod $key | default list)) }}{{ end -}}
 {{- end -}}
 {{- range $added := $patch.containers -}}
 {{- range $container := $.pod.containers -}}
@@ -60,15 +60,27 @@ prepare-node-{{ .Files.Get "files/prepare-node.sh" | sha256sum | trunc 10 }}
 {{- $volume := dict "name" "host-bus" "hostPath" (dict "path" "/run/dbus" "type" "DirectoryOrCreate") -}}
 {{- $_ := set $bluetoothd "volumeMounts" (append $bluetoothd.volumeMounts $mount) -}}
 {{- $_ := set .pod "volumes" (append .pod.volumes $volume) -}}
+{{- $annotations := .metadata.annotations | default dict -}}
+{{- $_ := set .metadata "annotations" (set $annotations "bluetooth.liken.sh/host-bus" "true") -}}
 {{- end -}}
 {{- if $values.prepareNode -}}
 {{- $image := (first .pod.initContainers).image -}}
 {{- include "bluetooth.add" (dict "pod" .pod "patch" ($files.Get "files/prepare-node.yaml")) -}}
 {{- $_ := set (first .pod.initContainers) "image" $image -}}
+{{- range $variable := (first .pod.initContainers).env -}}
+{{- if eq $variable.name "DISCONNECT" }}{{ $_ := set $variable "value" (join "," $values.prepareNodeDisconnects) }}{{ end -}}
+{{- end -}}
 {{- $_ := set (first .pod.volumes).configMap "name" (include "bluetooth.prepareNodeName" .chart) -}}
 {{- end -}}
 {{- if ne $values.kubeletRoot "/var/lib/kubelet" -}}
 {{- include "bluetooth.kubeletRoot" (dict "pod" .pod "root" $values.kubeletRoot) -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "bluetooth.relay" -}}
+{{- if .chart.Values.prepareNode -}}
+{{- include "bluetooth.add" (dict "pod" .pod "patch" (.chart.Files.Get "files/prepare-node-relay.yaml")) -}}
+{{- $_ := set (first .pod.initContainers) "image" "bluetooth-bluetoothd" -}}
 {{- end -}}
 {{- end -}}
 

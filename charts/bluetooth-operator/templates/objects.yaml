@@ -11,8 +11,9 @@
 {{- range $document := splitList "\n---\n" $text -}}
 {{- $object := fromYaml (print $document "\n") -}}
 {{- if eq $object.kind "DaemonSet" -}}
-{{- $arguments := dict "chart" $ "pod" $object.spec.template.spec -}}
+{{- $arguments := dict "chart" $ "pod" $object.spec.template.spec "metadata" $object.spec.template.metadata -}}
 {{- if eq $object.metadata.name "bluetooth-operator" }}{{ include "bluetooth.operator" $arguments }}{{ end -}}
+{{- if eq $object.metadata.name "uinputrelay" }}{{ include "bluetooth.relay" $arguments }}{{ end -}}
 {{- include "bluetooth.everyPod" $arguments -}}
 {{- if eq $object.metadata.name "bluetooth-operator" }}{{ include "bluetooth.keepsKeyFile" $arguments }}{{ end -}}
 {{- include "bluetooth.podValues" (dict "template" $object.spec.template "values" $.Values "prefix" "") -}}

@@ -14,3 +14,9 @@ patches:
       - op: add
         path: /spec/template/spec/volumes/-
         value: {name: host-bus, hostPath: {path: /run/dbus, type: DirectoryOrCreate}}
+  # The annotation tells the component prepare-node that the node's programs keep Bluetooth.
+  - target: {kind: DaemonSet, name: bluetooth-operator}
+    patch: |
+      kind: DaemonSet
+      metadata: {name: bluetooth-operator}
+      spec: {template: {metadata: {annotations: {bluetooth.liken.sh/host-bus: "true"}}}}

@@ -8,6 +8,7 @@ configMapGenerator:
     files: [prepare-node.sh]
 patches:
   - path: operator.yaml
+  - path: relay.yaml
 replacements:
   # Any image with a shell would do. This one is on the node anyway.
   - source:
@@ -19,3 +20,7 @@ replacements:
           kind: DaemonSet
           name: bluetooth-operator
         fieldPaths: ["spec.template.spec.initContainers.[name=prepare-node].image"]
+      - select:
+          kind: DaemonSet
+          name: uinputrelay
+        fieldPaths: ["spec.template.spec.initContainers.[name=wait-for-node].image"]

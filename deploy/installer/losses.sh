@@ -11,6 +11,9 @@ paired_keyboards() { paired_devices | awk '$1 == "KEYBOARD" { print $2 }' | xarg
 
 may_ask() { [ -t 0 ] && ! $yes; }
 may_disconnect() { case $disconnect, in *,$1,*) ;; *) return 1 ;; esac; }
+is_service_replaced() {
+    [ "$(systemctl is-enabled bluetooth.service 2>/dev/null)" = masked ] && ! systemctl is-active --quiet bluetooth.service
+}
 would_stop_service() { sh "$PREPARE" would-stop-service; }
 
 answer_to() {
@@ -25,14 +28,13 @@ confirm() {
 }
 
 confirm_losses() {
-    if [ "$(systemctl is-enabled bluetooth.service 2>/dev/null)" = masked ] && ! $is_import_due; then
-        if ! systemctl is-active --quiet bluetooth.service; then
-            [ "$import_option" != --import ] || explain_no_import
-            return 0
-        fi
-    fi
     activity='' stranded=''
-    explain_programs
+    if ! is_service_replaced; then
+        explain_programs
+    elif ! $is_import_due; then
+        [ "$import_option" != --import ] || [ -z "$radios" ] || explain_no_import
+        return 0
+    fi
     devices=$(paired_devices)
     [ -z "$devices" ] || explain_devices
     [ -n "$devices" ] || [ "$import_option" != --import ] || say "This node has no pairings to import."

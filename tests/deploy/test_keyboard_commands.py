@@ -4,15 +4,19 @@ import json
 import re
 
 import pytest
+from kubectl_bluetooth.model.claims import single_claim
 
 from harness.cluster import standin
 from harness.cluster.plugin import new_namespace
+from harness.waiting import wait_until
+from tools.manifests import DEPLOY
 
 from .test_workload_diagnosis import den, game  # noqa: F401 - den is a fixture
-from .test_workloads import DRIVER, NAMES, Home, home, nodes  # noqa: F401 - these are fixtures
+from .test_workloads import DRIVER, NAMES, Home, has_component, home, nodes  # noqa: F401 - these are fixtures
 
 pytestmark = [pytest.mark.api, pytest.mark.timeout(600)]
 KEYBOARD = NAMES["keyboard"]
+POLICY = DEPLOY / "base/reservations.yaml"
 
 
 def spec_of(room):
@@ -115,3 +119,25 @@ def test_undo_removes_the_variable_of_proton_and_keeps_the_others(den):  # noqa:
     assert variables() == {"OWN": "a", "PROTON_DISABLE_HIDRAW": "1"}
     den.plugin("use", "game", "--undo")
     assert variables() == {"OWN": "a"}
+
+
+def test_the_forecast_of_a_reserved_gamepad_is_right_with_and_without_the_policy(den, kubectl):  # noqa: F811
+    head = {"apiVersion": f"{DRIVER}/v1alpha1", "kind": "Peripheral"}
+    den.apply(head | {"metadata": {"name": NAMES["hand"]}, "spec": {"reservedFor": "kids"}}, game())
+    den.publish(on="hand friend", more={"hand": {"reservedFor": "kids"}})
+    assert "reserved for the namespace kids" in den.plugin("use", "game", status=3)
+    den.plugin("use", "game", "--force", "--timeout=0")
+    den.wait_for("hand")
+    den.doctor("its pod may not read")
+    if not has_component(kubectl):
+        return
+    kubectl("apply", "-f", str(POLICY))
+    try:
+        request = {"name": "pad", "exactly": {"deviceClassName": "bluetooth-input"}}
+        claim = single_claim.with_devices({"requests": [request]}, "probe", False, "")
+        create = ("create", "--dry-run=server", "-o=json", "-f=-")
+        wait_until(lambda: "reservedFor" in den.kubectl(*create, stdin=json.dumps(claim)), "policy")
+        den.plugin("use", "game", "--players=2", "--timeout=0")
+        den.wait_for("friend")
+    finally:
+        kubectl("delete", "-f", str(POLICY))

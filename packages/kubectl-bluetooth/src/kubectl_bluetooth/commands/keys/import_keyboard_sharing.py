@@ -33,5 +33,8 @@ def devices_to_share(
 
 def _is_declined(terminal: Terminal, bond: Bond) -> bool:
     """Ask whether a device should keep working on the node, and return True if the user says no."""
-    question = f"Should {bond.label} go on working on the node, and not only in pods? [Y/n]"
+    question = (
+        f"Should {bond.label} go on working on the node? If it can type letters, no pod gets it"
+        " then. [Y/n]"
+    )
     return terminal.ask(question).lower() in ("n", "no")

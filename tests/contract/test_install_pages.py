@@ -20,6 +20,7 @@ from draplugin.kube import NAMESPACES, PODS, SECRETS
 
 from harness.bluetooth.controllers import DualSense
 from harness.cluster import registry
+from harness.cluster.node.images import BUSYBOX
 from harness.pages import block
 from harness.scenario.clone import Clone
 from harness.scenario.installation import (
@@ -168,6 +169,8 @@ async def test_undo_without_the_cluster_ends_the_container_that_has_the_gamepad(
     del bystander["spec"]["resourceClaims"], bystander["spec"]["containers"][0]["resources"]
     bystander["spec"]["securityContext"] = {}
     bystander["spec"]["containers"][0]["securityContext"] = {"privileged": True, "runAsUser": 0}
+    # The image's own program would end by itself when the relay's devices disappear.
+    bystander["spec"]["containers"][0] |= {"image": BUSYBOX, "command": ["sleep", "3600"]}
     await pad.api.create(PODS, bystander)
     privileged = await pad.wait_until_started("bystander")
     player = await pad.api.get(PODS, "player", pad.namespace)

@@ -135,10 +135,21 @@ async def test_a_clone_that_asks_before_it_encrypts_returns(asleep, bluetoothctl
 
 
 async def test_the_host_leaves_a_slow_gamepad_of_sony_alone(asleep, bluetoothctl, bluetoothd):
-    """The gamepad would send on its own channels, which bluetoothd closes if it has opened HID."""
     pad = await asleep("dualsense", pause=2.5)
     assert await wakes(bluetoothctl, pad, 1) == [True]
     assert HOST_OPENS not in bluetoothd.daemon.output()
+
+
+@pytest.mark.parametrize(
+    ("name", "settings"),
+    [("xbox-one-s", {}), ("dualsense", {"asks_for_services": False}), ("ipega", {})],
+)
+@pytest.mark.parametrize("pause", [2.0, 3.0], ids=["at the same moment", "afterwards"])
+async def test_a_slow_device_keeps_its_own_channels_although_the_host_has_opened_hid(
+    asleep, bluetoothctl, name, settings, pause
+):
+    pad = await asleep(name, insists=True, features_pause=0, pause=pause, **settings)
+    assert await wakes(bluetoothctl, pad, 3) == [True] * 3
 
 
 @pytest.mark.quick

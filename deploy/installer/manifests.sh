@@ -38,12 +38,14 @@ kustomization() {
         if [ "$name" = monitoring ]; then folders="$folders deploy/$name,"; else folders="$folders deploy/components/$name,"; fi
     done
     if [ -z "$(choice "$BY_ANNOTATION")" ] && has_mutating_policies; then folders="$folders deploy/components/$BY_ANNOTATION,"; fi
+    resources=deploy/base
+    ! has_mutating_policies || resources="$resources, deploy/base/reservations.yaml"
     if is_on web; then
         write_web_settings "$work/web"
         folders="$folders web"
     fi
     cat <<YAML
-resources: [deploy/base]
+resources: [$resources]
 components: [$folders]
 labels: [{pairs: {$APPLIED: "$run"}}]
 patches:

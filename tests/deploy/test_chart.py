@@ -276,6 +276,9 @@ def test_the_policy_for_the_annotation_is_added_where_the_server_has_its_kind(va
     policy = comparable((DEPLOY / "components/claim-by-annotation/policy.yaml").read_text())
     found = {key: objects[key] for key in policy.keys() & objects.keys()}
     assert found == (policy if is_served and not values else {})
+    always = comparable((DEPLOY / "base/reservations.yaml").read_text())
+    found = {key: objects[key] for key in always.keys() & objects.keys()}
+    assert found == (always if is_served else {})
 
 
 def test_every_value_is_tested_and_documented():

@@ -199,7 +199,8 @@ def test_the_policy_for_the_annotation_is_installed_unless_the_user_has_removed_
         ("--with claim-by-annotation", True),
     ):
         node.succeed(f"./install {options}")
-        assert sum(name.startswith("mutatingadmission") for name in applied(node)) == 2 * is_there
+        count = 4 if is_there else 2  # the policy for reservations and its binding always stay
+        assert sum(name.startswith("mutatingadmission") for name in applied(node)) == count
 
 
 @pytest.mark.quick

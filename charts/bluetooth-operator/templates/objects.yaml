@@ -2,8 +2,9 @@
 {{- $names := list (ternary "install-liken" "install" .Values.liken) -}}
 {{- if .Values.crds }}{{ $names = append $names "crds" }}{{ end -}}
 {{- if .Values.monitoring }}{{ $names = concat $names (list "alerts" "podmonitor") }}{{ end -}}
-{{- if and .Values.claimByAnnotation (.Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy") -}}
-{{- $names = append $names "claim-by-annotation" -}}
+{{- if .Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy" -}}
+{{- $names = append $names "reservations" -}}
+{{- if .Values.claimByAnnotation }}{{ $names = append $names "claim-by-annotation" }}{{ end -}}
 {{- end -}}
 {{- range $name := $names -}}
 {{- $text := $.Files.Get (printf "files/%s.yaml" $name) -}}

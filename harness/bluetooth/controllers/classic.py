@@ -71,11 +71,6 @@ class Hid(HidDevice):  # type: ignore[misc]
             super().on_l2cap_channel_open(l2cap_channel)
             self.settle()
 
-    def on_l2cap_channel_close(self, l2cap_channel: Any) -> None:
-        # bumble would forget the channel in use when the other pair is closed.
-        if l2cap_channel in (self.l2cap_ctrl_channel, self.l2cap_intr_channel):
-            super().on_l2cap_channel_close(l2cap_channel)
-
     async def open(self, link: Any) -> None:
         """Open both HID channels to the host."""
         self.connection = link

@@ -144,12 +144,16 @@ async def test_the_host_leaves_a_slow_gamepad_of_sony_alone(asleep, bluetoothctl
     ("name", "settings"),
     [("xbox-one-s", {}), ("dualsense", {"asks_for_services": False}), ("ipega", {})],
 )
-@pytest.mark.parametrize("pause", [2.0, 3.0], ids=["at the same moment", "afterwards"])
-async def test_a_slow_device_keeps_its_own_channels_although_the_host_has_opened_hid(
-    asleep, bluetoothctl, name, settings, pause
+async def test_a_slow_device_keeps_its_own_channels_although_the_host_opens_hid_too(
+    asleep, bluetoothctl, bluetoothd, radio, name, settings
 ):
-    pad = await asleep(name, insists=True, features_pause=0, pause=pause, **settings)
-    assert await wakes(bluetoothctl, pad, 3) == [True] * 3
+    """On the slow line, the device's request meets each step of the host's attempt."""
+    pad = await asleep(name, insists=True, features_pause=0, **settings)
+    radio.delay = 0.1
+    for pause in (0.8, 1.1, 1.4, 1.7, 2.0, 3.0):
+        await pad.configure(pause=pause)
+        assert await wakes(bluetoothctl, pad, 1) == [True], pause
+    assert "opens HID itself after all" in bluetoothd.daemon.output()
 
 
 @pytest.mark.quick

@@ -94,6 +94,9 @@ class DesiredPeripheral:
       except nodes that can type.
     * ``disconnected_by`` is "device" while the device is off because it has closed the connection
       itself, and "node" if the node has ended it. It matters only for ``player_groups``.
+    * A new ``wanted_seat``, which is one of ``PeripheralState.possible_seats``, lets a connected
+      gamepad feed that mirror. The relay grants it once. Withdraw it when
+      ``PeripheralState.granted_seat`` equals it; the gamepad then stays where it is.
     """
 
     address: str
@@ -110,6 +113,7 @@ class DesiredPeripheral:
     hidraw: bool = field(default=False, kw_only=True)
     cable: bool = field(default=False, kw_only=True)
     disconnected_by: str = field(default="", kw_only=True)
+    wanted_seat: str = field(default="", kw_only=True)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "axes", MappingProxyType(dict(sorted(self.axes.items()))))
@@ -187,7 +191,7 @@ class DesiredState:
             peripherals,
             _read_numbers(members, "reserved"),
             reserved_joysticks=_read_numbers(members, "reserved_joysticks"),
-            player_groups=tuple(map(_read_group, groups)),
+            player_groups=tuple(_read_addresses(group, "player_groups") for group in groups),
         )
 
     @property
@@ -274,6 +278,9 @@ class PeripheralState:
     that ``nodes`` may be incomplete. The relay waits for at most ten seconds. ``seat`` is the
     address of the gamepad whose mirror this one feeds, which can be its own. It is empty unless the
     gamepad can be exchanged with another of its group in ``DesiredState.player_groups``.
+    ``possible_seats`` are the gamepads whose mirrors it can feed, including itself, from the lowest
+    player. They are empty if ``seat`` is. ``granted_seat`` repeats ``wanted_seat`` once the relay
+    has granted it, even if the gamepad has moved on since then.
     """
 
     address: str
@@ -285,6 +292,8 @@ class PeripheralState:
     hidraw: HidrawState | None = field(default=None, kw_only=True)
     waits_for_udev: bool = field(default=False, kw_only=True)
     seat: str = field(default="", kw_only=True)
+    possible_seats: tuple[str, ...] = field(default=(), kw_only=True)
+    granted_seat: str = field(default="", kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -316,6 +325,8 @@ class Observed:
                         hidraw=peripheral.hidraw and asdict(peripheral.hidraw),
                         waits_for_udev=peripheral.waits_for_udev,
                         seat=peripheral.seat,
+                        possible_seats=list(peripheral.possible_seats),
+                        granted_seat=peripheral.granted_seat,
                     ),
                 }
                 for peripheral in self.peripherals
@@ -372,6 +383,7 @@ def _peripheral_members(peripheral: DesiredPeripheral) -> dict[str, object]:
             hidraw=peripheral.hidraw,
             cable=peripheral.cable,
             disconnected_by=peripheral.disconnected_by,
+            wanted_seat=peripheral.wanted_seat,
         ),
         **({} if peripheral.wake_press else {"wake_press": False}),
     }
@@ -403,12 +415,12 @@ def _read_peripheral(value: object, where: str) -> DesiredPeripheral:
         disconnected_by=checks.text(
             members.get("disconnected_by", ""), f"{where}.disconnected_by", 64
         ),
+        wanted_seat=_read_optional_address(members, "wanted_seat", where),
     )
 
 
-def _read_group(value: object) -> tuple[str, ...]:
-    items = checks.items(value, "player_groups", MAX_PERIPHERALS)
-    return tuple(_read_address(item, "player_groups") for item in items)
+def _read_addresses(value: object, where: str) -> tuple[str, ...]:
+    return tuple(_read_address(item, where) for item in checks.items(value, where, MAX_PERIPHERALS))
 
 
 def _read_lights(value: object, where: str) -> Lights:
@@ -494,7 +506,11 @@ def _read_peripheral_state(value: object, where: str) -> PeripheralState:
         on_cable=_read_flag(members, "on_cable", where),
         hidraw=read_hidraw(members["hidraw"], f"{where}.hidraw") if "hidraw" in members else None,
         waits_for_udev=_read_flag(members, "waits_for_udev", where),
-        seat=_read_address(members["seat"], f"{where}.seat") if "seat" in members else "",
+        seat=_read_optional_address(members, "seat", where),
+        possible_seats=_read_addresses(
+            members.get("possible_seats", []), f"{where}.possible_seats"
+        ),
+        granted_seat=_read_optional_address(members, "granted_seat", where),
     )
 
 
@@ -543,6 +559,10 @@ def _read_flag(members: dict[str, object], name: str, where: str) -> bool:
 
 def _read_counter(members: dict[str, object], name: str, where: str) -> int:
     return checks.integer(members.get(name, 0), f"{where}.{name}", *checks.COUNTER)
+
+
+def _read_optional_address(members: dict[str, object], name: str, where: str) -> str:
+    return _read_address(members[name], f"{where}.{name}") if name in members else ""
 
 
 def _read_optional_text(members: dict[str, object], name: str, where: str) -> str | None:

@@ -40,6 +40,7 @@ class Players:
         self._store = store
         self._clock = clock
         self._players: dict[str, Player] = {}
+        self._seats: dict[str, tuple[str, ...]] = {}
         try:
             self._players = read_players(store.take_data(_KEPT))
         except (ValueError, RecursionError) as error:
@@ -49,13 +50,20 @@ class Players:
         """Return the gamepad whose mirror this one feeds, or "" if it cannot be exchanged."""
         return self._players[address].seat if address in self._players else ""
 
+    def seats_for(self, address: str) -> tuple[str, ...]:
+        """Return the gamepads whose mirrors this one can feed, from the lowest player."""
+        return self._seats.get(address, ())
+
     def update(self, desired: DesiredState) -> None:
         """Apply the rule. Call this before any event of a new input node is forwarded."""
         gamepads = self._gamepads()
         causes = {item.address: item.disconnected_by for item in desired.peripherals}
         now = self._clock()
         players: dict[str, Player] = {}
+        self._seats = {}
         for group in _families(desired, gamepads):
+            addresses = tuple(node.address for node in group)
+            self._seats |= dict.fromkeys(addresses, addresses)
             observed = [_observe(node, causes.get(node.address, "")) for node in group]
             players |= seat(observed, self._players, now)
         seats = {gamepads[address]: gamepads[player.seat] for address, player in players.items()}

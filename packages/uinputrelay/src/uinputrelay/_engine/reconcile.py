@@ -552,6 +552,7 @@ class Engine:
             hidraw=self._hidraw.state(peripheral.address),
             waits_for_udev=peripheral.address in self._waiting_for_udev,
             seat=self._players.seat_of(peripheral.address),
+            possible_seats=self._players.seats_for(peripheral.address),
         )
 
     def _node_state(self, node: MirroredNode) -> NodeState:

@@ -148,10 +148,14 @@ class Installation:
         If a parent and its child both use that name, the child is killed.
         """
         before = await self.container(app, container)
-        parents = _parents(self.cgroup(before), name)
-        (pid,) = parents.keys() - parents.values()
-        os.kill(pid, signal.SIGKILL)
+        os.kill(await self.process_id(app, container, name), signal.SIGKILL)
         return before
+
+    async def process_id(self, app: str, container: str, name: str) -> int:
+        """Return the ID of the process `name` in a container; of the child, if there are two."""
+        parents = _parents(self.cgroup(await self.container(app, container)), name)
+        (pid,) = parents.keys() - parents.values()
+        return pid
 
     async def wait_until_restarted(self, app: str, before: Mapping[str, Any]) -> None:
         """Wait until a container has restarted since the status `before`, and is ready."""

@@ -37,7 +37,7 @@ from harness.scenario.steps import button_down, same_descriptors, turn_on
 from harness.scenario.system import DEPLOY, NAMESPACE
 from harness.scenario.waiting import until_objects
 
-from .test_switched_on import exchanged, long_pause, paired
+from .test_switched_on import exchanged, paired
 
 pytestmark = [
     pytest.mark.cluster,
@@ -45,6 +45,8 @@ pytestmark = [
     pytest.mark.asyncio(loop_scope="module"),
     pytest.mark.timeout(1200),
 ]
+# Seconds until the gamepads are switched on after an update. 0.6.0 frees a player after 30.
+SLOW_RETURN = 31
 
 
 def encrypting(node: Node, product: Path, folder: Path) -> Path:
@@ -204,7 +206,7 @@ async def test_exchanged_players_outlast_a_rollback_and_an_update(
         await asyncio.to_thread(install, node_in_guest, *manifests)
         for app, pod in replaced:
             await product.wait_until_replaced(app, pod)
-        await long_pause()
+        await asyncio.sleep(SLOW_RETURN)
         for pad, number in ((red, 2), (blue, 1)):
             await turn_on(pad)
             await game.presses(pad, number)

@@ -121,6 +121,14 @@ class Api:
         """
         return Api(self._transport.impersonating(user), manager=self.manager, timeout=self.timeout)
 
+    @property
+    def clock_offset(self) -> float:
+        """By how many seconds the server's clock is ahead of this computer's, to about a second.
+
+        It comes from the header `Date` of the last response, and is 0 before the first.
+        """
+        return self._transport.clock_offset
+
     async def __aenter__(self) -> Api:
         return self
 
@@ -512,9 +520,14 @@ def _page(resource: Resource, keep: Callable[[Object], Object], data: bytes) -> 
 def _received(resource: Resource, obj: Object) -> Object:
     """Remove the managedFields, and convert objects of resource.k8s.io to v1."""
     metadata = obj.get("metadata")
-    if isinstance(metadata, dict):
+    if isinstance(metadata, dict) and not _keeps_managed_fields(resource, metadata):
         metadata.pop("managedFields", None)
     return versions.to_v1(obj, resource.version) if _is_dra(resource) else obj
+
+
+def _keeps_managed_fields(resource: Resource, metadata: Mapping[str, Any]) -> bool:
+    annotations = metadata.get("annotations")
+    return isinstance(annotations, dict) and resource.managed_fields_with in annotations
 
 
 def _namespace(body: Mapping[str, Any]) -> str | None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 from urllib.parse import quote
 
@@ -12,13 +12,18 @@ from draplugin.api._versions import GROUP
 
 @dataclass(frozen=True, slots=True)
 class Resource:
-    """A resource of the API; the core group is an empty string."""
+    """A resource of the API; the core group is an empty string.
+
+    To save memory, the client removes `metadata.managedFields` from each object that it receives,
+    unless the object has the annotation that `managed_fields_with` names.
+    """
 
     group: str
     version: str
     plural: str
     kind: str
     namespaced: bool = True
+    managed_fields_with: str = field(default="", kw_only=True, compare=False)
 
     @property
     def api_version(self) -> str:

@@ -10,9 +10,11 @@ import copy
 import json
 import re
 import ssl
+import time
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, field, replace
+from email.utils import parsedate_to_datetime
 from types import MappingProxyType
 from typing import Any, Protocol
 
@@ -93,6 +95,7 @@ class Transport:
         self._session = aiohttp.ClientSession(connector=connector, headers=headers)
         # A watch occupies its connection for minutes.
         self._watches = aiohttp.ClientSession(connector=_connector(proxy), headers=headers)
+        self.clock_offset = 0.0
 
     def impersonating(self, user: str) -> Transport:
         """Return a transport that shares these connections and impersonates `user`."""
@@ -120,6 +123,9 @@ class Transport:
         }
         try:
             response = await self._send(self._session, method, path, **options)
+            with suppress(ValueError, OverflowError):
+                date = parsedate_to_datetime(response.headers.get("Date", ""))
+                self.clock_offset = date.timestamp() - time.time()
             async with response:
                 return parse(await _body(response) or b"{}")
         except (aiohttp.ClientError, OSError, json.JSONDecodeError, UnicodeDecodeError) as error:

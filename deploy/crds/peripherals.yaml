@@ -328,6 +328,20 @@ spec:
                   description: >-
                     The player number of the device in the pod that uses it. It is set only if the
                     claim numbers its controllers with the parameter "order" or "lights".
+                possiblePlayers:
+                  type: array
+                  maxItems: 32
+                  x-kubernetes-list-type: atomic
+                  description: >-
+                    The player numbers that the device can have without a restart of its pod,
+                    including its present number. To choose one while the device is connected, run
+                    "kubectl bluetooth player", or set the annotation bluetooth.liken.sh/player to
+                    the number. The operator removes the annotation when it has answered, and does
+                    not follow one that is older than a minute.
+                  items:
+                    type: integer
+                    format: int32
+                    minimum: 1
                 lastConnectedAt:
                   type: string
                   format: date-time

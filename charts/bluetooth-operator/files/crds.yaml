@@ -1026,6 +1026,20 @@ spec:
                 maxItems: 256
                 type: array
                 x-kubernetes-list-type: set
+              possiblePlayers:
+                description: The player numbers that the device can have without a
+                  restart of its pod, including its present number. To choose one
+                  while the device is connected, run "kubectl bluetooth player", or
+                  set the annotation bluetooth.liken.sh/player to the number. The
+                  operator removes the annotation when it has answered, and does not
+                  follow one that is older than a minute.
+                items:
+                  format: int32
+                  minimum: 1
+                  type: integer
+                maxItems: 32
+                type: array
+                x-kubernetes-list-type: atomic
               request:
                 description: The PairingRequest through which the device was paired,
                   as namespace/name.

@@ -6,6 +6,7 @@ import asyncio
 import json
 import math
 import re
+import time
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
@@ -62,6 +63,10 @@ class Connection:
 
     def __init__(self, network: Network) -> None:
         self._network, self._server, self._is_alive = network, network.server, True
+
+    @property
+    def clock_offset(self) -> float:
+        return now() - time.time()
 
     def kill(self) -> None:
         self._is_alive = False

@@ -45,7 +45,8 @@ PAD_NODE = Snapshot(
 class Relay:
     """The relay and the connection to it. It creates each desired mirror at once.
 
-    A new mirror gets the lowest number that no other has and that no claim has reserved.
+    A new mirror gets the lowest number that no other has and that no claim has reserved. The
+    gamepads of a group change their seats only on request.
     """
 
     def __init__(self) -> None:
@@ -54,6 +55,9 @@ class Relay:
         self._learned: set[str] = set()
         self._mirrors: dict[tuple[str, str], NodeState] = {}
         self._created = 0
+        self._seats: dict[str, str] = {}
+        #: How often two gamepads were exchanged.
+        self.exchanges = 0
 
     def connect(self, changed: Callable[[], None]) -> Relay:
         self._changed = changed
@@ -85,15 +89,25 @@ class Relay:
 
     @property
     def observed(self) -> Observed:
-        mirrors = self._mirrors.items()
-        return Observed(
-            tuple(
-                PeripheralState(each.address, tuple(m for k, m in mirrors if k[0] == each.address))
-                for each in self.desired.peripherals
-            )
-        )
+        return Observed(tuple(self._state(each.address) for each in self.desired.peripherals))
+
+    def _state(self, address: str) -> PeripheralState:
+        nodes = tuple(node for key, node in self._mirrors.items() if key[0] == address)
+        group = next((group for group in self.desired.player_groups if address in group), ())
+        seat = self._seats.get(address, "")
+        return PeripheralState(address, nodes, seat=seat, possible_seats=group)
+
+    def _grant_seats(self) -> None:
+        members = [address for group in self.desired.player_groups for address in group]
+        self._seats = {address: self._seats.get(address, address) for address in members}
+        for each in self.desired.peripherals:
+            holder = next((it for it in members if self._seats[it] == each.wanted_seat), None)
+            if each.address in members and holder not in (None, each.address):
+                self._seats |= {holder: self._seats[each.address], each.address: each.wanted_seat}
+                self.exchanges += 1
 
     def _update(self) -> None:
+        self._grant_seats()
         wanted = {
             (each.address, snapshot.fingerprint): snapshot
             for each in self.desired.peripherals
@@ -161,3 +175,15 @@ def allocated_claim(ref: ClaimRef, device: Address, node: str = "node-1") -> dic
             "reservedFor": [{"resource": "pods", "name": "player", "uid": "uid-player"}],
         },
     }
+
+
+def allocated_game(ref: ClaimRef, pads: list[Address], node: str) -> dict[str, Any]:
+    """The ResourceClaim of a running pod, with gamepads whose players can change."""
+    claim = allocated_claim(ref, pads[0], node)
+    request = {"deviceClassName": "bluetooth-input", "count": len(pads)}
+    claim["spec"] = {"devices": {"requests": [{"name": "controller", "exactly": request}]}}
+    devices = claim["status"]["allocation"]["devices"]
+    devices["results"] = [devices["results"][0] | {"device": pad.dashes} for pad in pads]
+    opaque = {"driver": names.DRIVER, "parameters": {"order": "switchedOn"}}
+    devices["config"] = [{"source": "FromClaim", "opaque": opaque}]
+    return claim

@@ -9,7 +9,7 @@ from draplugin.kube import RESOURCECLAIMS
 
 from .bluetoothd import DEVICE
 from .fleet import Fleet, until
-from .pods import allocated_claim
+from .pods import allocated_claim, allocated_game
 
 
 class Story:
@@ -39,6 +39,27 @@ class Story:
         ref = ClaimRef("games", "player", "uid-player")
         self.server.create(RESOURCECLAIMS, allocated_claim(ref, self.pad.address, self.home.name))
         return ref
+
+    async def start_game(self, create_claim=None) -> None:
+        """Let the pad play as player 1, and a second pad as player 2."""
+        pads = self.fleet.pads[:2]
+        await self.fleet.pair(self.radio, pads[1])
+        for pad in pads:
+            self.fleet.wake(pad)
+        ref = ClaimRef(self.fleet.namespace, "game", "uid-game")
+        claim = allocated_game(ref, [pad.address for pad in pads], self.home.name)
+        if create_claim is None:
+            self.server.create(RESOURCECLAIMS, claim)
+        else:
+            ref = await create_claim(claim)
+        await self.home.kubelet.prepare(ref)
+        assert await until(lambda: self.players("possiblePlayers") == [[1, 2], [1, 2]], 30)
+        assert self.players() == [1, 2]
+
+    def players(self, member: str = "player") -> list:
+        """A member of the status of the two pads of `start_game`."""
+        names = (pad.address.dashes for pad in self.fleet.pads[:2])
+        return [self.fleet.status("Peripheral", name).get(member) for name in names]
 
     def check_pad_works(self) -> None:
         assert self.fleet.stored_key(self.pad) == self.pad.key

@@ -12,6 +12,7 @@ from .conditions import Condition
 from .json_conversion import RawObject, renamed, section, status_of
 from .liken_status import LikenPeripheral, split_peripheral
 from .metadata import Metadata, address_named, parse_address, parse_metadata
+from .player_request import PlayerRequest, parse_player_request
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,6 +66,7 @@ class PeripheralStatus:
     claims: tuple[str, ...] = ()
     pods: tuple[str, ...] = ()
     player: int | None = None
+    possible_players: tuple[int, ...] = renamed("possiblePlayers", ())
     last_connected_at: str = renamed("lastConnectedAt", "")
     secret: str = ""
     # The policies in deploy/crds/removal.yaml protect this namespace and the installation in it.
@@ -91,6 +93,7 @@ class Peripheral:
     malformed: tuple[str, ...] = ()
     # The members of the status that only liken's Go operator defines; see `kinds.liken_status`.
     liken: LikenPeripheral | None = None
+    player_request: PlayerRequest | None = None
 
     @classmethod
     def parse(cls, raw: RawObject) -> Self:
@@ -103,9 +106,9 @@ class Peripheral:
         spec, problem = section(PeripheralSpec, raw, "spec")
         own, liken = split_peripheral(raw)
         status, malformed = status_of(PeripheralStatus, own)
-        return cls(
-            address_named(metadata), adapter, metadata, spec, status, problem, malformed, liken
-        )
+        address = address_named(metadata)
+        request = parse_player_request(raw, metadata)
+        return cls(address, adapter, metadata, spec, status, problem, malformed, liken, request)
 
     @property
     def last_node(self) -> str:

@@ -15,7 +15,6 @@ from bluezclient import Link, readable
 from .. import names
 from ..kinds.bond_secret import secret_name
 from ..kinds.conditions import Condition, condition, rfc3339, settle
-from ..kinds.metadata import parse_address
 from ..kinds.peripheral import Peripheral, PeripheralStatus
 from ..kinds.reasons import Reason
 from ..kinds.resources import PAIRINGREQUESTS, PERIPHERALS
@@ -32,6 +31,7 @@ from .actions import (
 )
 from .claims.eviction_after_device_change import HOW_TO_RESTART, reason_to_evict
 from .claims.input_ready import input_ready
+from .claims.player_numbers import player_of, seats_by_player
 from .claims.readers import reserved_for, why_withheld
 from .claims.tolerations import has_expired
 from .controllers.battery import battery, last_battery, recorded_battery
@@ -190,12 +190,6 @@ def write(
         yield WriteStatus(PERIPHERALS, peripheral.metadata, status, events)
 
 
-def _player(world: World, controller: Controller) -> int | None:
-    """Return the player number of the mirror that a controller feeds, if its claim has numbers."""
-    seat = parse_address(world.relay_state(controller.address).seat) or controller.address
-    return next(filter(None, (claimed.player for claimed in world.claims_on(seat))), None)
-
-
 def _base_status(world: World, peripheral: Peripheral, controller: Controller) -> PeripheralStatus:
     """Return the desired status of a controller's Peripheral, without the conditions."""
     device = controller.device
@@ -217,7 +211,8 @@ def _base_status(world: World, peripheral: Peripheral, controller: Controller) -
         types_letters=types_letters(world, controller) or None,
         claims=claims,
         pods=_pods(world, claims, known),
-        player=_player(world, controller),
+        player=player_of(world, controller.address),
+        possible_players=tuple(sorted(seats_by_player(world, controller.address))),
         last_connected_at=last_connected_at(world, controller),
         secret=secret_name(controller.address) if controller.stored else "",
         paired_at=paired_at,

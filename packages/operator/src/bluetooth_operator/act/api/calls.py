@@ -82,8 +82,10 @@ class ApiCalls:
                 await api.apply_status(RESOURCECLAIMS, marks_manifest(claim, devices, time.time()))
             case RepairStatus(resource, known, members):
                 await self._patch(resource, known, {"status": members}, "status")
-            case Annotate(resource, known, name, value):
+            case Annotate(resource, known, name, value, events):
                 await self._patch(resource, known, {"metadata": {"annotations": {name: value}}})
+                about = regarding(resource, known.name, known.namespace, known.uid)
+                await self._events.record(about, events)
             case SaveBond(bond, over, precondition, observed_versions):
                 await self.check(precondition)
                 await self.confirm(observed_versions)

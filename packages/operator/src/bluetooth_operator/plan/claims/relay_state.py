@@ -23,6 +23,7 @@ from ..controllers.switching_off import idle_timeout
 from ..controllers.wake_press import gets_wake_press, is_awake
 from .device_limit import relayed_devices
 from .player_groups import disconnected_by, player_groups
+from .player_requests import wanted_seat
 from .readers import may_forward
 
 
@@ -84,6 +85,7 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
         idle_timeout=idle_timeout(world, controller),
         hidraw=any(HIDRAW in asked.discovery for asked in parameters)
         or (is_forwarded and controller.address in world.awaiting_hidraw),
+        wanted_seat=wanted_seat(world, controller),
         cable=may_use_cable(world, controller),
         disconnected_by=disconnected_by(world, controller),
     )

@@ -1,0 +1,33 @@
+"""Derives the player number of a gamepad, and the numbers that it can take, from the relay's state.
+
+A gamepad's *seat* is the gamepad whose mirror it feeds. A claim gives each mirror a number.
+"""
+
+from __future__ import annotations
+
+from bluezclient import Address
+
+from ...kinds.metadata import parse_address
+from ...world import World
+
+
+def player_of(world: World, address: Address) -> int | None:
+    """Return the player number of the mirror that a controller feeds, if its claim has numbers."""
+    return _number(world, parse_address(world.relay_state(address).seat) or address)
+
+
+def seats_by_player(world: World, address: Address) -> dict[int, Address]:
+    """Return the seats that a controller can take, including its present seat, by player number.
+
+    The result is empty if the controller has no number, if the relay is unavailable, and if the
+    relay is of release 0.6.0, which reports a seat without the possible seats.
+    """
+    state = world.relay_state(address)
+    if world.relay is None or (state.seat and not state.possible_seats):
+        return {}
+    seats = filter(None, map(parse_address, state.possible_seats or (address.colons,)))
+    return {number: seat for seat in seats if (number := _number(world, seat))}
+
+
+def _number(world: World, seat: Address) -> int | None:
+    return next(filter(None, (claimed.player for claimed in world.claims_on(seat))), None)

@@ -62,6 +62,10 @@ def run(options: argparse.Namespace) -> int:
 
             arguments = (options.device, options.image, options.device_class, options.timeout)
             return try_device(kubectl, terminal, *arguments, hidraw=options.hidraw)
+        case "player":
+            from .commands.player import set_player
+
+            return set_player(kubectl, terminal, options.device, options.number)
         case "list" | "watch" | "unpair" | "block" | "unblock" | "disconnect" | "rename" | "claim":
             return _run_for_devices(options, kubectl, terminal)
         case "invite" | "logins" | "revoke":

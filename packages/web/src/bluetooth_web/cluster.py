@@ -96,14 +96,14 @@ class Cluster:
             async with asyncio.timeout(timeout):
                 await self._changed.wait()
 
-    async def until(self, is_reached: Callable[[], object]) -> None:
-        """Wait until `is_reached()` is true, but at most two seconds. A timeout raises nothing.
+    async def until(self, is_reached: Callable[[], object], seconds: float = 2) -> None:
+        """Wait until `is_reached()` is true, but at most `seconds`. A timeout raises nothing.
 
         The condition is checked after each change of the caches. Handlers wait like this so that
         the next page shows the effect of their write.
         """
         with suppress(TimeoutError):
-            async with asyncio.timeout(2):
+            async with asyncio.timeout(seconds):
                 while not is_reached():
                     await self._changed.wait()
 

@@ -14,6 +14,7 @@ from datetime import datetime
 from draplugin.kube import Object
 from kubectl_bluetooth.model.battery import ago
 from kubectl_bluetooth.model.objects import Adapter, Peripheral, Request, SeenDevice, name_of
+from kubectl_bluetooth.model.players import vacancies
 from kubectl_bluetooth.model.reasons import CONNECTED_BY_CABLE, ON_USB_CABLE
 from kubectl_bluetooth.model.text import folded
 
@@ -109,6 +110,12 @@ class Controller:
     # Whether it is a keyboard of the node, which no program gets.
     belongs_to_node: bool = False
     reserved_for: str = ""
+    # The player numbers that the page offers, including the present number.
+    players: tuple[int, ...] = ()
+    # Why a controller with a player number cannot take another now; empty if it can.
+    why_player_stays: str = ""
+    # Whether player 1 of its game is off, and this controller can take that number.
+    can_replace_first_player: bool = False
 
     @classmethod
     def all_of(cls, items: Iterable[Object], now: float) -> list[Controller]:
@@ -116,10 +123,20 @@ class Controller:
 
         Names are compared across all radios, because a claim selects by name on all radios.
         """
+        items = list(items)
         known = [cls.of(item, now) for item in items]
+        candidates = {
+            candidate.name
+            for vacancy in vacancies([Peripheral.parse(item) for item in items])
+            for candidate in vacancy.candidates
+        }
         count = Counter(folded(controller.label) for controller in known)
         return [
-            replace(controller, is_name_taken=count[folded(controller.alias)] > 1)
+            replace(
+                controller,
+                is_name_taken=count[folded(controller.alias)] > 1,
+                can_replace_first_player=controller.name in candidates,
+            )
             for controller in known
         ]
 
@@ -156,7 +173,26 @@ class Controller:
             is_connected_by_cable=known.is_connected_by_cable,
             belongs_to_node=known.belongs_to_node,
             reserved_for=known.reserved_for,
+            players=known.choices_of_player,
+            why_player_stays=_why_player_stays(known),
         )
+
+
+def _why_player_stays(known: Peripheral) -> str:
+    if known.choices_of_player:
+        return ""
+    if not known.player:
+        return "No game uses this controller as a numbered player."
+    if len(known.possible_players) == 1:
+        return (
+            "This controller keeps its number until the game restarts. The administrator can find"
+            f" out why with “kubectl bluetooth player {known.address} NUMBER”."
+        )
+    if known.advice:
+        return "The number can be changed when the controller works again."
+    if not known.possible_players:
+        return "To change the number here, the administrator has to update the Bluetooth operator."
+    return "To change its number, switch the controller on."
 
 
 def _problem(known: Peripheral) -> str:

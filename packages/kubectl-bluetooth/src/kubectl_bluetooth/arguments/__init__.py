@@ -12,6 +12,7 @@ from .devices import (
     add_key_options,
     add_migrate_options,
     add_pair_options,
+    add_player_options,
     add_test_options,
 )
 from .workloads import add_claim_options, add_switch_options, add_use_options
@@ -54,6 +55,9 @@ def parser() -> argparse.ArgumentParser:
     add_use_options(add("use", "Give controllers to a Deployment or a StatefulSet", ("yaml",)))
     add_switch_options(
         add("switch", "Let a workload play now, and stop the workloads that are in its way", ())
+    )
+    add_player_options(
+        add("player", "Give a gamepad another player number, in the running game", formats=())
     )
     add_test_options(add("test", "Try a controller in a pod, and print a report", formats=()))
     add("list", "List the paired devices, and the pods that use them", (*FORMATS, "wide"))

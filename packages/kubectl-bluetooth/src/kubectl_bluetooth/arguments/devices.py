@@ -1,4 +1,4 @@
-"""The options of `pair` and `test`, and of the commands that move the keys of devices."""
+"""The options of `pair`, `player` and `test`, and of the commands that move the keys of devices."""
 
 from __future__ import annotations
 
@@ -37,6 +37,17 @@ def add_test_options(command: argparse.ArgumentParser) -> None:
         default=120,
         metavar="SECONDS",
         help=text,
+    )
+
+
+def add_player_options(command: argparse.ArgumentParser) -> None:
+    """Add the arguments of `player`."""
+    command.add_argument("device", metavar="DEVICE", help="the address or the name of the gamepad")
+    command.add_argument(
+        "number",
+        metavar="NUMBER",
+        type=values.player,
+        help="its new number, such as 1; the gamepad with that number gets the old one",
     )
 
 

@@ -1,4 +1,4 @@
-"""Parses the durations and addresses in command line options, alike for all commands."""
+"""Parses the durations, numbers and addresses in command line options, alike for all commands."""
 
 from __future__ import annotations
 
@@ -23,6 +23,13 @@ def duration(text: str) -> int:
         )
     parts = re.findall(_PART, written)
     return math.ceil(round(sum(float(number) * _UNITS[unit] for number, unit in parts), 6))
+
+
+def player(text: str) -> int:
+    """Parse a player number."""
+    if not re.fullmatch("[1-9][0-9]?", text.strip()):
+        raise argparse.ArgumentTypeError(f'"{text}" is not a player number such as 1.')
+    return int(text)
 
 
 def address(text: str) -> str:

@@ -40,8 +40,8 @@ def add_use_options(command: argparse.ArgumentParser) -> None:
     )
     add("--hidraw", action="store_true", help=text)
     text = (
-        "let each gamepad keep the player number that it has when the pod starts; otherwise the"
-        " first gamepad that is switched on becomes player 1"
+        "let each gamepad keep the player number that it has when the pod starts; otherwise a"
+        " gamepad gets the lowest free number at its first press"
     )
     add("--fixed-order", action="store_true", help=text)
     text = (

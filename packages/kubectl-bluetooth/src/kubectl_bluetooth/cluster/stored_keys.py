@@ -15,7 +15,7 @@ import re
 from dataclasses import dataclass, field
 from typing import Literal
 
-from ..model.objects import ADAPTERS, GROUP, PERIPHERALS
+from ..model.objects import ADAPTERS, DISCONNECT, GROUP, PERIPHERALS, PLAYER
 from .kubectl import Kubectl, KubectlError, Object
 
 NAMESPACE = "bluetooth-system"
@@ -48,6 +48,8 @@ _NAME = re.compile(
 # prefix can contain a copy of a Secret's data. Helm and kubectl would delete an object that is
 # marked with the other two.
 _FOREIGN_MARKS = ("kubectl.kubernetes.io/", "meta.helm.sh/", "applyset.kubernetes.io/")
+# The annotations that ask the operator to do something once. A restore must not ask again.
+_REQUESTS = (DISCONNECT, PLAYER)
 
 Role = Literal["bond", "identity", "held", "spec", ""]
 
@@ -92,12 +94,12 @@ def portable(item: Object) -> Object:
     """Return a copy of a Secret, Adapter or Peripheral that can be created in any cluster.
 
     The copy keeps the name, the labels, the annotations, and the spec or the type and data. It
-    lacks the status, all other metadata, and the labels and annotations of Helm and kubectl. A
-    Peripheral gets the operator's finalizer.
+    lacks the status, all other metadata, requests to the operator, and the labels and annotations
+    of Helm and kubectl. A Peripheral gets the operator's finalizer.
     """
     metadata: Object = {"name": item["metadata"]["name"]}
     for part in ("labels", "annotations"):
-        known = marks(item, part).items()
+        known = [(name, text) for name, text in marks(item, part).items() if name not in _REQUESTS]
         metadata[part] = {name: text for name, text in known if not name.startswith(_FOREIGN_MARKS)}
     if item["kind"] == "Peripheral":
         # The operator adds the finalizer only once it has seen the radio. Without the finalizer,

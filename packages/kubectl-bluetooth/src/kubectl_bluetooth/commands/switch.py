@@ -9,10 +9,12 @@ from ..cluster import read_cluster, reservations, rollout, turns
 from ..cluster.kubectl import Kubectl, KubectlError, Object
 from ..cluster.workload_lookup import workload_and_devices
 from ..model.cluster import Cluster, Workload
+from ..model.finding import Finding
 from ..model.forecast import handover
 from ..model.forecast.missing_names import advice_without_missing
 from ..model.forecast.placement import command_to_keep
 from ..model.forecast.turn import Reserve, Restart, Start, Turn, notes, to_go_back, to_play
+from ..model.players import vacancies
 from ..model.programs import allocated_to, our_claims, program_of
 from ..model.text import readable
 from ..problem import OK, UNFINISHED, USAGE, Problem
@@ -48,7 +50,12 @@ def switch(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     planned = _reservations(now, turn)
     # The reservations come first, so that no other namespace takes a keyboard that becomes free.
     turn = replace(turn, moves=[*reservations.permitted(kubectl, terminal, planned), *turn.moves])
-    steps.show_texts(terminal, [*map(str, turn.moves)], notes(now, turn))
+    vacancy = _vacancy(now, turn)
+    if turn.moves or not vacancy:
+        steps.show_texts(terminal, [*map(str, turn.moves)], notes(now, turn))
+    if vacancy:
+        terminal.result(readable(f"{workload} has its controllers already. {vacancy.text}"))
+        terminal.result(f"    {vacancy.command}")
     if options.dry_run:
         terminal.say(steps.DRY_RUN)
         return OK
@@ -91,6 +98,15 @@ def _plan(
         raise Problem(f"{objection} {_UNCHANGED} To switch anyway, add --force.", UNFINISHED)
     turns.try_rights(kubectl, now, turn)
     return turn
+
+
+def _vacancy(now: Cluster, turn: Turn) -> Finding | None:
+    """Return what helps if the workload keeps its pod, and its player 1 is off."""
+    if any(isinstance(move, Start | Restart) for move in turn.moves):
+        return None
+    has = allocated_to(now, program_of(now, turn.workload))
+    found = vacancies([now.paired(controller.name) for controller in has])
+    return next((vacancy.finding for vacancy in found), None)
 
 
 def _reservations(now: Cluster, turn: Turn) -> list[Reserve]:

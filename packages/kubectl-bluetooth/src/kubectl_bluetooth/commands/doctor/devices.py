@@ -9,6 +9,7 @@ from ...model.diagnosis.checks import about
 from ...model.diagnosis.mount_collisions import reads_input_of_node
 from ...model.finding import Finding
 from ...model.objects import Peripheral
+from ...model.players import vacancies
 from ...model.programs import our_claims, programs
 from ...model.verdict import verdict
 
@@ -19,8 +20,11 @@ def findings(peripherals: Sequence[Peripheral], served: Collection[str] | None) 
     Another check reports the devices that are not ready, and those on a node that is missing from
     `served`, the nodes with a running operator.
     """
+    vacant = {found.first.name: found.finding for found in vacancies(peripherals)}
     return [
-        verdict(known) or Finding("ok", _description(known), _command(known))
+        verdict(known)
+        or vacant.get(known.name)
+        or Finding("ok", _description(known), _command(known))
         for known in peripherals
         if known.ready.status == "True" and (served is None or known.node in served)
     ]

@@ -18,8 +18,8 @@ def notes(now: Cluster, template: Object) -> Iterator[str]:
     if SWITCHED_ON not in orders:
         return
     yield (
-        "The first gamepad that is switched on becomes player 1, so the players can change after a"
-        " long pause. --fixed-order prevents that."
+        "A gamepad gets the lowest free player number at its first press."
+        ' "kubectl bluetooth player" changes it.'
     )
     gamepads = [
         controller

@@ -97,24 +97,6 @@ def _first_player(
     for first in controllers:
         if cluster.paired(first.name).player != 1 or first.is_on or not on:
             continue
-        if not any(_can_be_exchanged(parameters, first, other) for other in on):
+        if not any(1 in cluster.paired(other.name).possible_players for other in on):
             text = f"Player 1 is {first}, which is off. A restart makes {on[0]} player 1"
             yield Gain(on, "warning", text, is_for_sleep=True)
-
-
-def _can_be_exchanged(parameters: Object, first: Controller, other: Controller) -> bool:
-    """Return whether it is known that the relay can exchange the players of two gamepads."""
-    if parameters.get("order") != SWITCHED_ON or "hidraw" in str(parameters.get("discovery")):
-        return False
-    inputs = str(parameters.get("inputs", "accelerometer"))  # by default a pod gets all inputs
-    has_sensors = "accelerometer" in first.attributes or "accelerometer" in other.attributes
-    if has_sensors and ("accelerometer" in inputs or "touchpad" in inputs):
-        return False
-    if first.attributes.get("commonLayout") and other.attributes.get("commonLayout"):
-        return True
-    return _model(first) == _model(other) != ""
-
-
-def _model(controller: Controller) -> str:
-    """Return the vendor and the product from a modalias such as usb:v054Cp0CE6d0100."""
-    return str(controller.attributes.get("modalias", "")).rpartition("d")[0]

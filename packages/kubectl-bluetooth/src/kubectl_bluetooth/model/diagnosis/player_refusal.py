@@ -1,0 +1,107 @@
+"""Explains why a gamepad cannot take a player number, and what works instead.
+
+Whether it can is the relay's decision, in `status.possiblePlayers`. The claim is read only to
+name the cause.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from ..claims.selection import SWITCHED_ON, Selection
+from ..claims.selection_change import combined
+from ..cluster import Cluster, devices_of, results
+from ..finding import Finding
+from ..objects import Object, Peripheral
+from ..players import in_game_of
+from ..programs import allocated_to, programs
+
+_DOCTOR = "kubectl bluetooth doctor"
+
+
+def obstacle(known: Peripheral, number: int, peripherals: Sequence[Peripheral]) -> Finding | None:
+    """Return why a device cannot take a number now, as far as the Peripherals show that."""
+    if known.input_kind not in ("", "gamepad"):
+        return Finding("problem", f"{known} is not a gamepad. Name a gamepad.")
+    if not known.claims:
+        text = f"No program has {known}, so it is not a player. This says how a program gets it:"
+        return Finding("problem", text, _DOCTOR)
+    if known.advice:
+        return Finding("problem", f"{known} cannot change its player now. {known.advice}", _DOCTOR)
+    users = ", ".join(known.users)
+    if not known.player:
+        text = f"{users} has {known}, but its claim does not number the players. This one does:"
+        return Finding("problem", text, "kubectl bluetooth use deployment/NAME --players 4")
+    if not known.possible_players:
+        text = (
+            f"The operator or the relay on node {known.node} is too old to change a player on"
+            " request. Update the installation. Until then, switch all gamepads off, and then"
+            " switch them on in the order of the players."
+        )
+        return Finding("problem", text)
+    numbers = sorted({other.player or 0 for other in in_game_of(known, peripherals)})
+    if number not in numbers:
+        text = f"{users} has no player {number}. {known} can be player {_choices(known)}."
+        return Finding("problem", text)
+    if number in known.possible_players and known.connected.status != "True":
+        return Finding("problem", f"{known} is off. Switch it on, and run the command again.")
+    return None
+
+
+def fixed_player(
+    cluster: Cluster, known: Peripheral, number: int, game: Sequence[Peripheral]
+) -> Finding:
+    """Return why a gamepad cannot take a number that its game has, and how a restart achieves it.
+
+    `game` are the numbered devices of its claim, from player 1. `cluster` may be empty.
+    """
+    holder = next(other for other in game if other.player == number)
+    claim = next((cluster.claims[key] for key in known.claims if key in cluster.claims), None)
+    cause = f", because {_cause(claim, known, holder)}" if claim else ""
+    text = (
+        f"{known} cannot change places with {holder}{cause}. Until the game restarts, it can only"
+        f" be player {_choices(known)}."
+    )
+    for program in programs(cluster):
+        has_it = any(found.name == known.name for found in allocated_to(cluster, program))
+        if not (has_it and program.templates):
+            continue
+        selection = Selection.of(program.templates[0])
+        if selection.hidraw:
+            command = replace(selection, hidraw=False).command(program.workload)
+            return Finding("problem", f"{text} This restarts the game without hidraw:", command)
+        exchanged = {known.name: holder, holder.name: known}
+        order = Selection(tuple(exchanged.get(other.name, other).address for other in game))
+        named = combined(cluster, program, order, replace(selection, players=0, fixed_order=False))
+        if named is not None and not selection.is_reader:
+            text += " This restarts the game with only these gamepads, in the order that you want:"
+            return Finding("problem", text, named.command(program.workload))
+    return Finding(
+        "problem", f"{text} To choose the order, give each gamepad a request of its own."
+    )
+
+
+def _choices(known: Peripheral) -> str:
+    return " or ".join(map(str, known.possible_players))
+
+
+def _cause(claim: Object, known: Peripheral, holder: Peripheral) -> str:
+    """Return why two gamepads of a claim are not exchanged, as the end of a sentence."""
+    # The allocation also contains the parameters of the DeviceClass.
+    allocated = claim.get("status", {}).get("allocation", {}).get("devices", {})
+    configs = allocated.get("config") or devices_of(claim).get("config", ())
+    blocks = [config.get("opaque", {}).get("parameters", {}) for config in configs]
+    requests = {result["device"]: result["request"] for result in results(claim)}
+    if any("hidraw" in block.get("discovery", ()) for block in blocks):
+        return "the claim asks for hidraw, with which the game orders the players itself"
+    changing = [block for block in blocks if block.get("order") == SWITCHED_ON]
+    if not changing or requests.get(known.name) != requests.get(holder.name):
+        return "the claim has a fixed order"
+    if len({*known.claims, *holder.claims}) > 1:
+        return "a second claim watches one of them"
+    sensors = {"accelerometer", "touchpad"} & {*known.inputs, *holder.inputs}
+    inputs = [block["inputs"] for block in blocks if "inputs" in block]
+    if sensors and (not inputs or any(sensors.intersection(listed) for listed in inputs)):
+        return "the claim also gets the motion sensors or the touchpad of one of them"
+    return "their models have different buttons"

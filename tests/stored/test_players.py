@@ -19,5 +19,5 @@ def test_a_claim_keeps_its_group_and_the_place_in_it(stored):
     assert (claimed.group, claimed.player, claimed.problem) == ("pad/count-2", 2, "")
 
 
-def test_a_handover_has_the_seat_and_the_hold_of_each_gamepad(stored):
-    assert read_players((stored.folder / "handover-players.json").read_bytes()) == PLAYERS
+def test_a_handover_has_the_seat_and_the_time_of_each_gamepad(stored):
+    assert read_players((stored.folder / "handover-players.json").read_bytes(), 0) == PLAYERS

@@ -15,10 +15,12 @@ import pytest
 from uinputrelay import AbsInfo, Snapshot
 from uinputrelay._forwarding.deadzones import DeadZones
 from uinputrelay._forwarding.forwarder import Forwarder
+from uinputrelay._forwarding.presses import Presses
 from uinputrelay._forwarding.thread import LIBRARY, ForwardingThread
 from uinputrelay._forwarding.translation import translation
-from uinputrelay._forwarding.use import Uses, touch_test
+from uinputrelay._forwarding.use import Uses
 from uinputrelay._kernel.ioctls import decode
+from uinputrelay._kernel.restpositions import rest_positions
 from uinputrelay._kernel.state import State
 
 from .gamepads import DUALSENSE, XBOX, XBOX_ONE
@@ -217,13 +219,63 @@ def test_the_compiled_function_translates_as_python_does(pad, gamepad, mirror):
     assert (pad.forwarder.interpreted == 0) is bool(pad.library)
 
 
-def test_the_first_touch_waits_for_the_engine_and_is_not_lost(pad):
-    noise = [(3, X, 130), SYN]
-    pad.forwarder.is_touch = touch_test(DUALSENSE)
-    assert pad.forward(noise, 2) == noise
-    pad.device.put(raw(KEY, SYN))
+def count_presses(pad):
+    presses = pad.forwarder.presses = Presses(DUALSENSE.absinfo)
+    presses.restart(rest_positions(DUALSENSE))
+    return presses
+
+
+def moves(code, *positions):
+    return [event for position in positions for event in ((3, code, position), SYN)]
+
+
+LEFT_TRIGGER, ITS_BUTTON, HAT = 2, (1, 312, 1), 16
+PRESSES = {
+    "a button": ([KEY, SYN], 1),
+    "a release and a repeat": ([(1, 304, 0), (1, 304, 2), SYN], 0),
+    "a stick that drifts": (moves(X, 128, 131, 180, 150), 0),
+    "a stick that is pushed twice": (moves(X, 128, 255, 250, 128, 0), 2),
+    "a stick that is stuck": (moves(X, 250, 251), 0),
+    "a stick that trembles at the limit": (moves(X, 190, 193, 190, 193), 0),
+    "a trigger on a cushion": ([*moves(LEFT_TRIGGER, 0, 20), ITS_BUTTON, SYN], 0),
+    "a trigger that rests at the other end": (moves(LEFT_TRIGGER, 255, 254), 0),
+    "a trigger that is pulled": (moves(LEFT_TRIGGER, 0, 128), 1),
+    "the direction pad": (moves(HAT, 0, -1), 1),
+    "an axis without a rest position": (moves(LAST_AXIS, 0, INT32_MAX), 0),
+}
+
+
+@pytest.mark.parametrize(("events", "count"), PRESSES.values(), ids=PRESSES)
+def test_only_what_a_person_does_on_purpose_is_a_press(pad, events, count):
+    presses = count_presses(pad)
+    assert pad.forward(events, len(events)) == events
+    assert presses.counter.count == count
+
+
+def test_a_resting_gamepad_needs_no_interpreter(pad):
+    count_presses(pad)
+    pad.forwarder.await_press()
+    noise = moves(X, 128, 130)
+    assert pad.forward(noise, 4) == noise
+    assert (pad.forwarder.interpreted == 0) is bool(pad.library)
+
+
+@pytest.mark.parametrize("press", [[KEY, SYN], moves(X, 128, 255)], ids=["button", "stick"])
+def test_the_first_press_waits_for_the_engine_and_is_not_lost(pad, press):
+    presses = count_presses(pad)
+    pad.forwarder.await_press()
+    pad.device.put(raw(*press))
     assert pad.run_to_end() is None
-    assert (pad.forwarder.was_touched, pad.mirror.written()) == (True, [])
-    pad.forwarder.forward()
-    assert pad.mirror.written() == [KEY, SYN]
-    assert pad.forwarder.copy_target == pad.mirror.fd
+    assert (presses.take(), pad.mirror.written()) == (True, [])
+    pad.forwarder.admit()
+    assert pad.mirror.written() == press
+    assert pad.forward(press, len(press)) == press
+
+
+def test_the_button_of_a_trigger_waits_for_the_first_press(pad):
+    count_presses(pad)
+    pad.forwarder.await_press()
+    assert pad.forward([ITS_BUTTON, SYN], 1) == [SYN]
+    pad.device.current = State(keys=frozenset({312}))
+    pad.forwarder.admit()
+    assert pad.mirror.written() == [ITS_BUTTON, SYN]

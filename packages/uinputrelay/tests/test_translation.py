@@ -6,7 +6,6 @@ from itertools import permutations
 import pytest
 from uinputrelay import AbsInfo, can_exchange, has_common_layout
 from uinputrelay._forwarding.translation import translation
-from uinputrelay._forwarding.use import touch_test
 from uinputrelay._kernel.ioctls import decode
 from uinputrelay._kernel.state import State
 
@@ -80,20 +79,3 @@ def test_each_model_can_feed_each_mirror_and_finds_its_state_there(gamepad, mirr
             assert own.axes == {rule.source.code: rule.source.high}
         elif rule.source.kind == KEY:
             assert len(own.keys) == 1
-
-
-@pytest.mark.parametrize(
-    ("event", "is_touch"),
-    [
-        ((KEY, 304, 1), True),
-        ((KEY, 304, 0), False),
-        ((ABS, 0, 131), False),
-        ((ABS, 0, 180), False),
-        ((ABS, 0, 255), True),
-        ((ABS, 2, 0), False),
-        ((ABS, 2, 128), True),
-        ((ABS, 16, -1), True),
-    ],
-)
-def test_noise_and_a_worn_stick_are_no_touch(event, is_touch):
-    assert touch_test(DUALSENSE)(raw(event, SYN)) is is_touch

@@ -92,8 +92,8 @@ class DesiredPeripheral:
     * With ``hidraw``, a DualSense or DualShock 4 gets a filtered hidraw device.
     * With ``cable``, a USB device that claims the address feeds the listed nodes that it equals,
       except nodes that can type.
-    * ``disconnected_by`` is "device" while the device is off because it has closed the connection
-      itself, and "node" if the node has ended it. It matters only for ``player_groups``.
+    * ``disconnected_by`` is "device" while the device is off because somebody has switched it off.
+      Other values count as a lost connection. It matters only for ``player_groups``.
     * A new ``wanted_seat``, which is one of ``PeripheralState.possible_seats``, lets a connected
       gamepad feed that mirror. The relay grants it once. Withdraw it when
       ``PeripheralState.granted_seat`` equals it; the gamepad then stays where it is.
@@ -155,8 +155,8 @@ class DesiredState:
     ``reserved_joysticks`` the reserved numbers of joystick nodes (/dev/input/jsN).
 
     Each of the ``player_groups`` lists the addresses of gamepads, from player 1, whose reserved
-    mirrors only one program reads. A gamepad that is switched on feeds the mirror of the first free
-    player of its group (see ``_engine.seating``).
+    mirrors only one program reads. With its first press, a gamepad takes the mirror of the first
+    free player of its group (see ``_engine.seating``).
     """
 
     peripherals: tuple[DesiredPeripheral, ...] = ()

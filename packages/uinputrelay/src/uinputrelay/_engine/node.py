@@ -28,6 +28,7 @@ from .._feedback.rumble import IS_INSTALLED, Rumble
 from .._forwarding import use
 from .._forwarding.deadzones import dead_zones
 from .._forwarding.forwarder import Discarder, Forwarder
+from .._forwarding.presses import Presses
 from .._forwarding.thread import ForwardingThread, Receiver
 from .._forwarding.translation import translation
 from .._handover.store import DescriptorStore
@@ -233,19 +234,35 @@ class MirroredNode:
         self.mirror = mirror
         self.rumble = rumble
         self._flats = {}
-        self.forwarder = Forwarder(mirror, rest_positions(self.snapshot))
+        presses = Presses(self.snapshot.absinfo) if is_gamepad(self.snapshot) else None
+        self.forwarder = Forwarder(mirror, rest_positions(self.snapshot), presses)
         self.error = ""
 
     @property
-    def was_touched(self) -> bool:
-        """Whether a person has used the input node since ``await_touch``."""
-        return self.forwarder is not None and self.forwarder.was_touched
+    def holds_press(self) -> bool:
+        """Whether a press waits until ``await_press`` lets it pass."""
+        return self.forwarder is not None and bool(self.forwarder.held)
 
-    def await_touch(self, is_wanted: bool) -> None:
-        """Let the forwarding thread end before it forwards the first events of a person, or not."""
-        if self.forwarder is not None and (self.forwarder.is_touch is not None) != is_wanted:
-            self.pause()
-            self.forwarder.is_touch = use.touch_test(self.snapshot) if is_wanted else None
+    def take_press(self) -> bool:
+        """Return whether this is a gamepad on which there was a press since the last call."""
+        presses = self.forwarder.presses if self.forwarder else None
+        return presses is not None and presses.take()
+
+    def await_press(self, is_wanted: bool) -> None:
+        """Let the forwarding thread end before it forwards the next press, or let presses pass.
+
+        A failure sets ``error``.
+        """
+        if self.forwarder is None or self.forwarder.awaits_press == is_wanted:
+            return
+        self.pause()
+        try:
+            if is_wanted:
+                self.forwarder.await_press()
+            else:
+                self.forwarder.admit()
+        except OSError as error:
+            self.fail(error)
 
     def leave_seat(self) -> None:
         """Release all that the device holds on the mirror that it feeds, and stop its rumble.

@@ -8,20 +8,21 @@ from __future__ import annotations
 import json
 import logging
 from collections.abc import Callable, Hashable, Iterator, Mapping
-from dataclasses import asdict
+from dataclasses import asdict, replace
 
 from .. import _checks as checks
 from .. import _formats
 from .._handover.store import DescriptorStore
 from .._mirrors.layouts import family_of
 from .._mirrors.split import is_gamepad
-from .._model import MAX_ADDRESS, MAX_TEXT, DesiredState, MirrorId
+from .._model import MAX_ADDRESS, MAX_TEXT, DesiredPeripheral, DesiredState, MirrorId
 from .node import MirroredNode
-from .seating import Gamepad, Player, seat
+from .seating import PAUSE, REST, Gamepad, Player, seat
 
 _log = logging.getLogger("uinputrelay")
 
 _KEPT = "players"
+_SWITCHED_OFF = "device"  # as ``DesiredPeripheral.disconnected_by``
 
 
 class Players:
@@ -40,9 +41,11 @@ class Players:
         self._store = store
         self._clock = clock
         self._players: dict[str, Player] = {}
+        # The gamepads outside the groups, so that a new group knows which of them have rested.
+        self._singles: dict[str, Player] = {}
         self._seats: dict[str, tuple[str, ...]] = {}
         try:
-            self._players = read_players(store.take_data(_KEPT))
+            self._players = read_players(store.take_data(_KEPT), clock())
         except (ValueError, RecursionError) as error:
             _log.warning("cannot continue with the players, so each has its own mirror: %s", error)
 
@@ -54,18 +57,33 @@ class Players:
         """Return the gamepads whose mirrors this one can feed, from the lowest player."""
         return self._seats.get(address, ())
 
-    def update(self, desired: DesiredState) -> None:
+    def granted_seat_of(self, address: str) -> str:
+        """Return the gamepad's ``wanted_seat`` if it has been granted, and otherwise ""."""
+        player = self._players.get(address) or self._singles.get(address)
+        return player.granted_seat if player else ""
+
+    def update(self, desired: DesiredState, is_on_cable: Callable[[str], bool]) -> None:
         """Apply the rule. Call this before any event of a new input node is forwarded."""
         gamepads = self._gamepads()
-        causes = {item.address: item.disconnected_by for item in desired.peripherals}
+        claimed = {address: node for address, node in gamepads.items() if _is_claimed(node)}
+        observed = {
+            item.address: _observe(gamepads[item.address], item, is_on_cable(item.address))
+            for item in desired.peripherals
+            if item.address in gamepads
+        }
+        before = self._singles | self._players
         now = self._clock()
         players: dict[str, Player] = {}
         self._seats = {}
-        for group in _families(desired, gamepads):
+        for group in _families(desired, claimed):
             addresses = tuple(node.address for node in group)
             self._seats |= dict.fromkeys(addresses, addresses)
-            observed = [_observe(node, causes.get(node.address, "")) for node in group]
-            players |= seat(observed, self._players, now)
+            players |= seat([observed[address] for address in addresses], before, now)
+        self._singles = {}
+        for address in observed.keys() - players.keys():
+            single = seat([observed[address]], before, now)[address]
+            has_joined = single.has_joined and address in claimed
+            self._singles[address] = replace(single, has_joined=has_joined)
         seats = {gamepads[address]: gamepads[player.seat] for address, player in players.items()}
         moving = [node for node in self._nodes.values() if node.seat is not seats.get(node, node)]
         # All gamepads leave first, so that none releases the buttons of its successor. If the relay
@@ -79,20 +97,25 @@ class Players:
             node.take_seat(seats.get(node, node))
         for node in self._nodes.values():
             player = players[node.address] if node in seats else None
-            node.await_touch(bool(player and player.connection and not player.is_touched))
+            node.await_press(bool(player and not (player.connection and player.has_joined)))
 
     def _gamepads(self) -> dict[str, MirroredNode]:
-        """Return the node with the buttons and sticks of each gamepad that can take part.
-
-        Only a reserved mirror takes part. The relay replaces it when its reservation ends, so no
-        later program gets a mirror that another gamepad has fed.
-        """
+        """Return the first node with the buttons and sticks of each gamepad, a claimed if any."""
+        nodes = sorted(self._nodes.values(), key=_is_claimed, reverse=True)
         return {
             node.address: node
-            for node in reversed(list(self._nodes.values()))
-            if node.mirror is not None and node.reserved and node.target.is_read
+            for node in reversed(nodes)
             if node.part_of is None and not node.replaced and is_gamepad(node.snapshot)
         }
+
+
+def _is_claimed(node: MirroredNode) -> bool:
+    """Return whether a node may take part in an exchange, which needs a reserved mirror.
+
+    The relay replaces the mirror when its reservation ends, so no later program gets a mirror that
+    another gamepad has fed.
+    """
+    return node.mirror is not None and node.reserved and node.target.is_read
 
 
 def _families(
@@ -106,36 +129,63 @@ def _families(
         yield from (family for family in families.values() if len(family) > 1)
 
 
-def _observe(node: MirroredNode, disconnected_by: str) -> Gamepad:
-    connection = node.input_node.sysfs_path if node.input_node else ""
-    return Gamepad(node.address, connection, node.was_touched, disconnected_by)
+def _observe(node: MirroredNode, peripheral: DesiredPeripheral, is_on_cable: bool) -> Gamepad:
+    return Gamepad(
+        node.address,
+        connection=node.input_node.sysfs_path if node.input_node else "",
+        was_pressed=node.take_press(),
+        was_switched_off=peripheral.disconnected_by == _SWITCHED_OFF,
+        is_on_cable=is_on_cable,
+        wanted_seat=peripheral.wanted_seat,
+    )
 
 
 def write_players(players: Mapping[str, Player]) -> bytes:
-    """Return the JSON in which the players are stored for a later relay."""
-    members = {address: asdict(player) for address, player in players.items()}
+    """Return the JSON in which the players are stored for a later relay, or for that of 0.6.0."""
+    members = {address: _player_members(player) for address, player in players.items()}
     return json.dumps({"players": members, **_formats.MARKER}).encode()
 
 
-def read_players(data: bytes) -> dict[str, Player]:
+def _player_members(player: Player) -> dict[str, object]:
+    # The relay of 0.6.0 requires these two members.
+    is_touched = player.has_joined and bool(player.connection)
+    return asdict(player) | {"is_touched": is_touched, "disconnected_by": ""}
+
+
+def read_players(data: bytes, now: float) -> dict[str, Player]:
     """Parse the result of ``write_players``; no data means no players. Raises ValueError."""
     stored = _formats.members(json.loads(data or b"{}"), "players")
     members = checks.members(stored.get("players", {}), "players")
-    players = {address: _read_player(value) for address, value in members.items()}
+    players = {address: _read_player(value, now) for address, value in members.items()}
     if sorted(player.seat for player in players.values()) != sorted(players):
         raise ValueError("players: each mirror needs exactly one gamepad")
     return players
 
 
-def _read_player(value: object) -> Player:
+def _read_player(value: object, now: float) -> Player:
     members = checks.members(value, "player")
     until = members.get("until")
-    if until is not None and not (isinstance(until, int | float) and abs(until) < 1 << 40):
+    if until is None:
+        until = 0.0
+    if not (isinstance(until, int | float) and abs(until) < 1 << 40):
         raise ValueError("player.until: expected a time")
+    connection = checks.text(members.get("connection"), "player.connection", MAX_TEXT)
+    if "has_joined" in members:
+        has_joined = checks.boolean(members["has_joined"], "player.has_joined")
+    else:
+        # The relay of 0.6.0 has stored the end of a short hold, and not the time of the last press.
+        is_touched = checks.boolean(members.get("is_touched"), "player.is_touched")
+        was_lost = (
+            bool(until) and not connection and members.get("disconnected_by") != _SWITCHED_OFF
+        )
+        has_joined = is_touched or was_lost
+        until = now + PAUSE if is_touched else until + REST
     return Player(
         seat=checks.text(members.get("seat"), "player.seat", MAX_ADDRESS),
-        connection=checks.text(members.get("connection"), "player.connection", MAX_TEXT),
-        is_touched=checks.boolean(members.get("is_touched"), "player.is_touched"),
-        disconnected_by=checks.text(members.get("disconnected_by"), "player.disconnected_by", 64),
+        connection=connection,
+        has_joined=has_joined,
         until=until,
+        granted_seat=checks.text(
+            members.get("granted_seat", ""), "player.granted_seat", MAX_ADDRESS
+        ),
     )

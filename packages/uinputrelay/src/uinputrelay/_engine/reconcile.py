@@ -294,8 +294,8 @@ class Engine:
         try:
             if error is not None:
                 raise error
-            if node.was_touched:
-                self._players.update(self._desired)
+            if node.holds_press:
+                self._players.update(self._desired, self._cables.is_used)
                 self._loop.schedule(IMMEDIATELY)  # for the rumble, the lights and the report
             node.forward_batch()
         except OSError as failure:
@@ -496,7 +496,7 @@ class Engine:
         for node, input_node in sorted(pairs, key=lambda pair: pair[1].order):
             if node.attach(input_node):
                 self._wake_presses.input_appeared(node)
-        self._players.update(self._desired)
+        self._players.update(self._desired, self._cables.is_used)
         for node in self._nodes.values():
             node.reconcile()
             self._resume(node)
@@ -553,6 +553,7 @@ class Engine:
             waits_for_udev=peripheral.address in self._waiting_for_udev,
             seat=self._players.seat_of(peripheral.address),
             possible_seats=self._players.seats_for(peripheral.address),
+            granted_seat=self._players.granted_seat_of(peripheral.address),
         )
 
     def _node_state(self, node: MirroredNode) -> NodeState:

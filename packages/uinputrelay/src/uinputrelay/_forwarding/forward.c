@@ -28,6 +28,15 @@ struct uses {
 	} axes[ABS_CNT];
 };
 
+/* The presses on a gamepad. `presses.py` explains this, and has the same rule. */
+struct presses {
+	unsigned long long count;
+	long long is_awaited, trigger_buttons[2];
+	struct {
+		long long rest, reach, was_at_rest;
+	} axes[ABS_CNT];
+};
+
 /* `translation.py` explains these two, and has the same formula. */
 struct control {
 	long long type, code, low, high;
@@ -81,6 +90,33 @@ static void count_uses(struct uses *uses, const struct input_event *events, int 
 	}
 }
 
+/* Count the presses. Return whether there is one, or another event of a key. */
+static int count_presses(struct presses *presses, const struct input_event *events, int count)
+{
+	unsigned long long before = presses->count;
+	int has_key = 0;
+
+	for (const struct input_event *event = events; event < events + count; event++) {
+		if (event->type == EV_KEY) {
+			has_key = 1;
+			presses->count += event->value == 1 &&
+					  event->code != presses->trigger_buttons[0] &&
+					  event->code != presses->trigger_buttons[1];
+		}
+		if (event->type != EV_ABS || event->code >= ABS_CNT)
+			continue;
+		long long distance = llabs(event->value - presses->axes[event->code].rest);
+
+		if (distance > presses->axes[event->code].reach) {
+			presses->count += presses->axes[event->code].was_at_rest;
+			presses->axes[event->code].was_at_rest = 0;
+		} else if (distance <= presses->axes[event->code].reach / 2) {
+			presses->axes[event->code].was_at_rest = 1;
+		}
+	}
+	return has_key || presses->count != before;
+}
+
 static int scale(const struct rule *rule, long long value)
 {
 	const struct control *source = &rule->source, *target = &rule->target;
@@ -119,15 +155,15 @@ static int write_events(int mirror, const struct rule *rules, const struct input
 
 /*
  * `epoll` has the node, edge-triggered, and a descriptor that ends the copying. `zones` is NULL, or
- * has ABS_CNT elements. `events` has room for BATCH events. `uses` can be NULL. `rules` is NULL, or
- * ends with an element of zeros.
+ * has ABS_CNT elements. `events` has room for BATCH events. `uses` and `presses` can be NULL.
+ * `rules` is NULL, or ends with an element of zeros.
  *
  * Return the size in bytes of the events that were read but not copied. That is 0 if the other
  * descriptor is readable, after a signal, and after an error, which the caller's next read repeats.
  */
 int forward(int epoll, int node, int mirror, const struct dead_zone *zones,
 	    struct input_event *events, struct counters *counters, struct uses *uses,
-	    const struct rule *rules)
+	    const struct rule *rules, struct presses *presses)
 {
 	struct epoll_event ready[2];
 
@@ -142,7 +178,11 @@ int forward(int epoll, int node, int mirror, const struct dead_zone *zones,
 			apply_dead_zones(zones, events, count);
 		int frames = whole_frames(events, count);
 
-		if (!frames || !write_events(mirror, rules, events, count))
+		if (!frames)
+			return size;
+		if (presses && count_presses(presses, events, count) && presses->is_awaited)
+			return size;
+		if (!write_events(mirror, rules, events, count))
 			return size;
 		if (uses)
 			count_uses(uses, events, count);

@@ -30,6 +30,7 @@ from .._kernel import ioctls
 from .._kernel.state import REPORT, State, at_rest, difference, select_types
 from .._mirrors.uinput import Mirror
 from .deadzones import DeadZones
+from .presses import Presses
 from .translation import Translation
 from .use import Uses
 
@@ -74,12 +75,13 @@ class Forwarder:
     ``keyboard`` is the second mirror of a node that has two. ``uses`` counts the forwarded events
     for idle detection. ``translation`` is set while the mirror is that of another model.
 
-    While ``is_touch`` is set, ``forward`` passes each batch of events to it. The first batch for
-    which it returns True sets ``was_touched``, and waits in ``held`` until the next call. The
-    caller can choose another mirror for it meanwhile.
+    ``presses`` counts the presses of a gamepad. After ``await_press``, the next press and all later
+    events wait in ``held`` until ``admit``. The caller can choose another mirror meanwhile.
     """
 
-    def __init__(self, mirror: Mirror, rests: Mapping[int, int]) -> None:
+    def __init__(
+        self, mirror: Mirror, rests: Mapping[int, int], presses: Presses | None = None
+    ) -> None:
         self.counters = Counters()
         self.losses = 0
         self.before_next: Callable[[], None] | None = None
@@ -92,8 +94,7 @@ class Forwarder:
         self.dead_zones: DeadZones | None = None
         self.uses: Uses | None = None
         self.translation: Translation | None = None
-        self.is_touch: Callable[[bytes], bool] | None = None
-        self.was_touched = False
+        self.presses = presses
         self.held = b""
         self._unfinished = b""  # the beginning of a frame whose end was not read yet
 
@@ -116,6 +117,7 @@ class Forwarder:
         else:
             self._source = source
             self._unfinished = b""
+            self._restart_presses()
         source.mask(types)
         self._types = types
         self._synchronize(forward=True)
@@ -143,10 +145,33 @@ class Forwarder:
         """Stop forwarding, and release all keys, contacts and axes of the mirror in one frame."""
         self._source = None
         self._unfinished = b""
-        self.is_touch = None
-        self.was_touched = False
-        self.held = b""
+        self._restart_presses()
         self._release()
+
+    def _restart_presses(self) -> None:
+        self.held = b""
+        if self.presses is not None:
+            self.presses.restart(self.rests)
+
+    @property
+    def awaits_press(self) -> bool:
+        """Whether ``await_press`` was called, and ``admit`` was not called since."""
+        return self.presses is not None and self.presses.is_awaited
+
+    def await_press(self) -> None:
+        """Keep the next press of a gamepad from the mirror, until ``admit`` is called."""
+        if self.presses is not None:
+            self.presses.set_awaited(True)
+
+    def admit(self) -> None:
+        """Forward the ``held`` events, and let all further presses pass."""
+        held = self.held
+        self.held = b""
+        if self.presses is not None:
+            self.presses.set_awaited(False)
+        if held and self.is_forwarding:
+            self._write_to_mirror(held)
+        self._synchronize(forward=True)
 
     def leave_mirror(self) -> None:
         """Release what the device holds on the mirror. ``enter_mirror`` has to follow."""
@@ -161,7 +186,8 @@ class Forwarder:
 
     def _release(self) -> None:
         current = self.state()
-        self._emit(current, self._centred(at_rest(current, self.rests)))
+        for frame in difference(current, self._centred(at_rest(current, self.rests))):
+            self._write_to_mirror(ioctls.encode(frame))
 
     def press(self, code: int) -> None:
         """Press and release one key on the mirror: two frames, in one write.
@@ -184,7 +210,7 @@ class Forwarder:
     @property
     def copy_target(self) -> int:
         """The descriptor to which whole frames can be copied, or -1 if ``forward`` is needed."""
-        needs_python = self._unfinished or self.keyboard is not None or self.is_touch is not None
+        needs_python = self._unfinished or self.keyboard is not None
         return -1 if needs_python else self._mirror.fd
 
     def forward(self, data: bytes = b"") -> None:
@@ -194,28 +220,12 @@ class Forwarder:
         """
         if self._source is None:
             return
-        if self.held:
-            self._pass_on(self._take_held())
-            return
         data = data or os.read(self._source.fd, BATCH_BYTES)
         self.counters.reads += 1
         if self.dead_zones is not None:
             data = self.dead_zones.events(data)
         if self.before_next is not None:
             self._call_before_next()
-        if self.is_touch is not None and self.is_touch(data):
-            self.is_touch = None
-            self.held = data
-            self.was_touched = True
-        else:
-            self._pass_on(data)
-
-    def _take_held(self) -> bytes:
-        held = self.held
-        self.held = b""
-        return held
-
-    def _pass_on(self, data: bytes) -> None:
         if (offset := lost_at(data)) >= 0:
             self._recover(data[:offset])
         else:
@@ -228,6 +238,18 @@ class Forwarder:
             call()
 
     def _write(self, data: bytes) -> None:
+        """Write events of the device to the mirror, unless they have to wait for ``admit``."""
+        if self.presses is not None:
+            self.presses.note(data)
+            if self.presses.has_arrived:
+                self.held += data
+                return
+            if self.presses.is_awaited:
+                # A trigger's button comes before the press that its axis makes.
+                data = self.presses.without_trigger_buttons(data)
+        self._write_to_mirror(data)
+
+    def _write_to_mirror(self, data: bytes) -> None:
         """Write events, at most one batch at a time: more would not fit into a reader's queue."""
         for start in range(0, len(data), BATCH_BYTES):
             batch = data[start : start + BATCH_BYTES]
@@ -279,7 +301,7 @@ class Forwarder:
         events are queued after the state was read, the state is outdated and is read again.
         """
         source = self._source
-        if source is None:
+        if source is None or self.held:  # ``admit`` synchronizes
             return
         for _ in range(_ROUNDS):
             forward = self._empty_queue(source.fd, forward=forward)
@@ -288,7 +310,11 @@ class Forwarder:
                 break
         current = self.state()
         idle = at_rest(current, self.rests)
-        self._emit(current, self._centred(select_types(target, idle, self._types)))
+        target = self._centred(select_types(target, idle, self._types))
+        self._emit(current, target)
+        if self.presses is not None and not self.held:
+            for code, position in target.axes.items():
+                self.presses.move(code, position)
 
     def state(self) -> State:
         """Return the state of the mirror, in the device's codes, with the second mirror's keys."""
@@ -312,8 +338,6 @@ class Forwarder:
         forwarded either: the mirror may not have received the press yet.
         """
         forward = forward and self.is_forwarding
-        if (held := self._take_held()) and forward:
-            self._pass_on(held)
         while (data := _read(fd)) is not None:
             self.counters.reads += 1
             if self.before_next is not None:
@@ -348,6 +372,7 @@ class Discarder:
         self.before_next: Callable[[], None] | None = None
         self.dead_zones: DeadZones | None = None
         self.translation: Translation | None = None
+        self.presses: Presses | None = None
         self.held = b""
         self.copy_target = _null_device()
 

@@ -26,6 +26,7 @@ from inputid import codes
 from .._limits import CODE_COUNTS
 from .deadzones import DeadZones
 from .forwarder import BATCH_BYTES, Counters
+from .presses import Presses
 from .translation import Translation
 from .use import Uses
 
@@ -49,6 +50,7 @@ class Receiver(Protocol):
     before_next: Callable[[], None] | None
     dead_zones: DeadZones | None
     uses: Uses | None
+    presses: Presses | None
     translation: Translation | None
     held: bytes
 
@@ -105,7 +107,7 @@ class ForwardingThread:
 
     def _run(self) -> None:
         try:
-            if self._forwarder.before_next is None:
+            if self._forwarder.before_next is None or self._forwarder.held:
                 self._forward()
             elif self._fd in dict(self._epoll.poll()):
                 self._on_end(None)
@@ -137,9 +139,10 @@ class ForwardingThread:
             return b""
         counters = ctypes.byref(self._forwarder.counters)
         uses = None if self._forwarder.uses is None else ctypes.byref(self._forwarder.uses)
+        presses = self._forwarder.presses and ctypes.byref(self._forwarder.presses.counter)
         descriptors = (self._epoll.fileno(), self._fd, mirror)
         size = self._library.forward(
-            *descriptors, self._zones, self._events, counters, uses, self._rules
+            *descriptors, self._zones, self._events, counters, uses, self._rules, presses
         )
         return self._events.raw[:size]
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import ctypes
 import os
-from collections.abc import Callable
 from functools import partial
 
 import inputid
@@ -65,23 +64,6 @@ def is_held(snapshot: Snapshot, code: int, position: int) -> bool:
     near = abs(axis.maximum - axis.minimum) // _AT_STOP
     stops = (stop for stop in (axis.minimum, axis.maximum) if abs(stop - rests[code]) > near)
     return any(abs(position - stop) <= near for stop in stops)
-
-
-def touch_test(snapshot: Snapshot) -> Callable[[bytes], bool]:
-    """Return a function that says whether raw events show that a person has picked up a gamepad.
-
-    That takes a button, or an axis that is a quarter of its range away from its rest position.
-    Neither noise nor a worn stick gets that far.
-    """
-    rests = rest_positions(snapshot)
-
-    def is_touch(kind: int, code: int, value: int) -> bool:
-        if kind == codes.EV_ABS and code in rests:
-            axis = snapshot.absinfo[code]
-            return 4 * abs(value - rests[code]) > axis.maximum - axis.minimum
-        return kind == codes.EV_KEY and value != 0
-
-    return lambda data: any(is_touch(*event) for event in ioctls.decode(data))
 
 
 class _Axis(ctypes.Structure):

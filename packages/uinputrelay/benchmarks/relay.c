@@ -4,6 +4,7 @@
  *   relay NODE FD MIRROR           a minimal relay: print MIRROR; read a batch of events, write it
  *   drive FD NODE RATE SECONDS     write frames into uinput FD at RATE events/s, read them from NODE,
  *                                  print how many arrived and the latency
+ *   rest FD NODE RATE SECONDS      the same for a gamepad that nobody touches
  *
  * A frame is ABS_X, ABS_Y, MSC_SCAN (its number) and SYN_REPORT. A translation drops MSC_SCAN, so
  * the number also follows from the two axes.
@@ -83,7 +84,8 @@ static int by_size(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-static int drive(int out, const char *node, long rate, long seconds)
+/* With `is_resting`, the stick only trembles around its centre. */
+static int drive(int out, const char *node, long rate, long seconds, int is_resting)
 {
 	pthread_t reader;
 	long long start;
@@ -101,8 +103,8 @@ static int drive(int out, const char *node, long rate, long seconds)
 		long long at = start + n * 4000000000LL / rate;
 		struct timespec until = { at / 1000000000LL, at % 1000000000LL };
 		struct input_event frame[4] = {
-			{ .type = EV_ABS, .code = ABS_X, .value = n % 256 },
-			{ .type = EV_ABS, .code = ABS_Y, .value = n % 255 },
+			{ .type = EV_ABS, .code = ABS_X, .value = is_resting ? 127 + n % 2 : n % 256 },
+			{ .type = EV_ABS, .code = ABS_Y, .value = is_resting ? 127 + n % 3 : n % 255 },
 			{ .type = EV_MSC, .code = MSC_SCAN, .value = n },
 			{ .type = EV_SYN, .code = SYN_REPORT },
 		};
@@ -126,8 +128,9 @@ int main(int argc, char **argv)
 {
 	if (argc == 5 && !strcmp(argv[1], "relay"))
 		return relay(argv[2], atoi(argv[3]), argv[4]);
-	if (argc == 6 && !strcmp(argv[1], "drive"))
-		return drive(atoi(argv[2]), argv[3], atol(argv[4]), atol(argv[5]));
-	fprintf(stderr, "usage: relay NODE FD MIRROR | drive FD NODE RATE SECONDS\n");
+	if (argc == 6 && (!strcmp(argv[1], "drive") || !strcmp(argv[1], "rest")))
+		return drive(atoi(argv[2]), argv[3], atol(argv[4]), atol(argv[5]),
+			     !strcmp(argv[1], "rest"));
+	fprintf(stderr, "usage: relay NODE FD MIRROR | {drive|rest} FD NODE RATE SECONDS\n");
 	return 2;
 }

@@ -31,7 +31,9 @@ def with_request(metadata, value, written_at):
     return metadata | {"annotations": annotations, "managedFields": managed}
 
 
-async def asked(build, value="1", *, age=0, on=LOW, seat=LOW.colons, possible=BOTH, shows=2):
+async def asked(
+    build, value="1", *, age=0, on=LOW, seat=LOW.colons, possible=BOTH, shows=2, granted=""
+):
     """HIGH has started as player 1, and LOW as player 2. The request is on LOW."""
     _, records = await prepare(home(build, on=HIGH), NAMED | {"order": "switchedOn"}, LOW, HIGH)
     world = home(build, on=on, prepared=records)
@@ -40,7 +42,7 @@ async def asked(build, value="1", *, age=0, on=LOW, seat=LOW.colons, possible=BO
     item["metadata"] = with_request(item["metadata"], value, build.now - age)
     item["status"] = {"player": shows}
     cluster = replace(build.cluster(peripherals=[item]), bonds=world.objects.bonds)
-    relay = Observed((replace(low, seat=seat, possible_seats=possible), high))
+    relay = Observed((replace(low, seat=seat, possible_seats=possible, granted_seat=granted), high))
     return replace(world, cluster=cluster, relay=relay)
 
 
@@ -52,8 +54,20 @@ def outcome(world):
 
 async def test_the_request_stays_until_the_peripheral_shows_the_result(build):
     assert outcome(await asked(build)) == (HIGH.colons, [])
-    assert outcome(await asked(build, seat=HIGH.colons)) == (HIGH.colons, [])
-    assert outcome(await asked(build, seat=HIGH.colons, shows=1)) == (HIGH.colons, [""])
+    done = {"seat": HIGH.colons, "granted": HIGH.colons}
+    assert outcome(await asked(build, **done)) == (HIGH.colons, [])
+    assert outcome(await asked(build, **done, shows=1)) == (HIGH.colons, [""])
+
+
+async def test_a_granted_request_is_not_repeated_when_the_pad_has_moved_on(build):
+    """The relay would grant it again if the seat were left out, and then named once more."""
+    world = await asked(build, granted=HIGH.colons, on=HIGH)
+    assert outcome(world) == (HIGH.colons, [""])
+    assert outcome(replace(world, api_reachable=False))[0] == HIGH.colons
+
+
+async def test_a_pad_that_cannot_be_exchanged_has_its_own_number_at_once(build):
+    assert outcome(await asked(build, "2", seat="", possible=()))[1] == [""]
 
 
 REFUSALS = {
@@ -82,7 +96,7 @@ async def test_a_request_for_a_pad_without_a_game_is_refused(build):
 async def test_a_request_waits_for_the_relay_until_it_expires(build):
     # Without the relay, the status shows the pad's own mirror, which may be wrong.
     world = replace(await asked(build, "2"), relay=None)
-    assert outcome(world) == ("", [])
+    assert outcome(world) == (LOW.colons, [])
     assert plan(world).next_deadline <= build.now + LIFETIME
     assert "within 60 seconds" in outcome(build.at(world, build.now + LIFETIME))[1][0]
 
@@ -118,15 +132,15 @@ async def test_a_request_is_used_once_whenever_the_operator_is_killed(story, kil
     await room.home.kill()
     room.home.start()
     assert await until(lambda: not is_waiting(), 30)
-    assert (room.players(), room.home.relay.exchanges) == ([2, 1], 1)
+    assert (room.players(), room.home.relay.grants) == ([2, 1], 1)
     desired = room.home.relay
     assert await until(lambda: not any(it.wanted_seat for it in desired.desired.peripherals), 30)
 
 
 @pytest.mark.looptime(noop_cycles=0)
 @pytest.mark.parametrize("clock_error", [-3600, 0, 3600])
-@pytest.mark.parametrize(("seconds", "exchanges"), [(5, 1), (LIFETIME, 0)])
-async def test_a_request_expires_by_the_clock_of_the_server(story, clock_error, seconds, exchanges):
+@pytest.mark.parametrize(("seconds", "grants"), [(5, 1), (LIFETIME, 0)])
+async def test_a_request_expires_by_the_clock_of_the_server(story, clock_error, seconds, grants):
     room = await story()
     await room.start_game()
     await room.home.kill()
@@ -135,4 +149,4 @@ async def test_a_request_expires_by_the_clock_of_the_server(story, clock_error, 
     room.home.clock_error = clock_error
     room.home.start()
     assert await until(lambda: not is_waiting(), 60)
-    assert room.home.relay.exchanges == exchanges
+    assert room.home.relay.grants == grants

@@ -35,12 +35,12 @@ async def test_the_command_exchanges_two_players_once(s, api, kubectl, tmp_path)
 
     await s.start_game(create_claim)
     plugin = Plugin(INSTALLED, api, tmp_path)
-    for _ in range(2):
+    for grants in (1, 2):
         await plugin("player", s.name, "2")
         listed = await plugin("list")
         assert "(player 2)" in next(it for it in listed.splitlines() if s.pad.address.colons in it)
         assert "(player 1)" in listed
-        assert (s.home.relay.exchanges, await has_request()) == (1, False)
+        assert (s.home.relay.grants, await has_request()) == (grants, False)
     await plugin("player", s.name, "3", status=3)
 
     s.fleet.sleep(s.pad)
@@ -48,4 +48,4 @@ async def test_the_command_exchanges_two_players_once(s, api, kubectl, tmp_path)
     await plugin("player", s.name, "1", status=3)
     await s.api.patch(PERIPHERALS, s.name, {"metadata": {"annotations": {PLAYER_ANNOTATION: "1"}}})
     assert await eventually(refusals) == ["The gamepad is off. Switch it on, and ask again."]
-    assert (s.home.relay.exchanges, await has_request()) == (1, False)
+    assert (s.home.relay.grants, await has_request()) == (2, False)

@@ -56,8 +56,9 @@ class Relay:
         self._mirrors: dict[tuple[str, str], NodeState] = {}
         self._created = 0
         self._seats: dict[str, str] = {}
-        #: How often two gamepads were exchanged.
-        self.exchanges = 0
+        self._granted: dict[str, str] = {}
+        #: How often a wanted seat was granted.
+        self.grants = 0
 
     def connect(self, changed: Callable[[], None]) -> Relay:
         self._changed = changed
@@ -95,16 +96,21 @@ class Relay:
         nodes = tuple(node for key, node in self._mirrors.items() if key[0] == address)
         group = next((group for group in self.desired.player_groups if address in group), ())
         seat = self._seats.get(address, "")
-        return PeripheralState(address, nodes, seat=seat, possible_seats=group)
+        granted = self._granted.get(address, "")
+        return PeripheralState(
+            address, nodes, seat=seat, possible_seats=group, granted_seat=granted
+        )
 
     def _grant_seats(self) -> None:
         members = [address for group in self.desired.player_groups for address in group]
         self._seats = {address: self._seats.get(address, address) for address in members}
-        for each in self.desired.peripherals:
-            holder = next((it for it in members if self._seats[it] == each.wanted_seat), None)
-            if each.address in members and holder not in (None, each.address):
-                self._seats |= {holder: self._seats[each.address], each.address: each.wanted_seat}
-                self.exchanges += 1
+        before = self._granted
+        wanted = {each.address: each.wanted_seat for each in self.desired.peripherals}
+        self._granted = {address: wanted[address] for address in members if wanted.get(address)}
+        for address, seat in self._granted.items() - before.items():
+            holder = next(it for it in members if self._seats[it] == seat)
+            self._seats |= {holder: self._seats[address], address: seat}
+            self.grants += 1
 
     def _update(self) -> None:
         self._grant_seats()

@@ -13,7 +13,7 @@ from ...world import World
 
 def player_of(world: World, address: Address) -> int | None:
     """Return the player number of the mirror that a controller feeds, if its claim has numbers."""
-    return _number(world, parse_address(world.relay_state(address).seat) or address)
+    return number_of(world, parse_address(world.relay_state(address).seat) or address)
 
 
 def seats_by_player(world: World, address: Address) -> dict[int, Address]:
@@ -26,8 +26,9 @@ def seats_by_player(world: World, address: Address) -> dict[int, Address]:
     if world.relay is None or (state.seat and not state.possible_seats):
         return {}
     seats = filter(None, map(parse_address, state.possible_seats or (address.colons,)))
-    return {number: seat for seat in seats if (number := _number(world, seat))}
+    return {number: seat for seat in seats if (number := number_of(world, seat))}
 
 
-def _number(world: World, seat: Address) -> int | None:
+def number_of(world: World, seat: Address) -> int | None:
+    """Return the player number of a seat, if its claim has numbers."""
     return next(filter(None, (claimed.player for claimed in world.claims_on(seat))), None)

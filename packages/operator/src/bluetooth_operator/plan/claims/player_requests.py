@@ -1,8 +1,8 @@
 """Decides what happens to a user's request to give a gamepad another player number.
 
 The request is the annotation `bluetooth.liken.sh/player` on the Peripheral. While it is there, the
-relay's desired state names the seat with that number. The relay exchanges two gamepads for it, and
-repeating that changes nothing. So the operator and the relay can be killed at any point.
+relay's desired state names the seat with that number. The relay grants it once, and remembers that
+for as long as the seat is named. So the operator and the relay can be killed at any point.
 
 The operator removes the annotation when the Peripherals show the result, so a client that sees it
 disappear can read the answer from `status.player`. A request that cannot be granted is removed
@@ -22,7 +22,8 @@ from ...world import World
 from ..actions import Annotate
 from ..controllers.controller import Controller, controllers, is_reachable
 from ..events import Event
-from .player_numbers import player_of, seats_by_player
+from .player_groups import player_groups
+from .player_numbers import number_of, player_of, seats_by_player
 
 # A request expires after this many seconds, so that one which was made while the operator was down
 # does not exchange the players of a later game. The plugin and the page give up before that.
@@ -36,10 +37,12 @@ def wanted_seat(world: World, controller: Controller) -> str:
     """
     peripheral = world.objects.peripherals.get(controller.address)
     request = peripheral.player_request if peripheral else None
-    if request is None or world.is_stale or _obstacle(world, controller, request):
+    if request is None:
         return ""
-    seat = seats_by_player(world, controller.address).get(request.player or 0)
-    return seat.colons if seat else ""
+    is_granted = _is_granted(world, controller.address, request)
+    if not is_granted and (world.is_stale or _obstacle(world, controller, request)):
+        return ""
+    return _seat(world, controller.address, request)
 
 
 def answers(world: World) -> Iterator[Annotate]:
@@ -51,7 +54,8 @@ def answers(world: World) -> Iterator[Annotate]:
             continue
         seats = seats_by_player(world, controller.address)
         events: tuple[Event, ...] = ()
-        if request.player in seats and request.player == player_of(world, controller.address):
+        is_only_choice = list(seats) == [request.player]
+        if is_only_choice or _is_granted(world, controller.address, request):
             is_shown = all(_shows_player(world, address) for address in seats.values())
             if not is_shown and not _has_expired(world, request):
                 continue
@@ -60,6 +64,18 @@ def answers(world: World) -> Iterator[Annotate]:
         else:
             continue
         yield Annotate(PERIPHERALS, peripheral.metadata, names.PLAYER_ANNOTATION, None, events)
+
+
+def _seat(world: World, address: Address, request: PlayerRequest) -> str:
+    """Return the seat with the requested number in a gamepad's group, even without the relay."""
+    group = next((group for group in player_groups(world) if address in group), ())
+    return next((seat.colons for seat in group if number_of(world, seat) == request.player), "")
+
+
+def _is_granted(world: World, address: Address, request: PlayerRequest) -> bool:
+    """Return whether the relay has granted a request, even if the gamepad has moved on since."""
+    granted = world.relay_state(address).granted_seat
+    return bool(granted) and granted == _seat(world, address, request)
 
 
 def _obstacle(world: World, controller: Controller, request: PlayerRequest) -> str:

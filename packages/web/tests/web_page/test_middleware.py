@@ -47,6 +47,8 @@ async def test_a_route_answers_with_a_login_and_never_without(browser, api, addr
     form = FORM | {"value": "1234"} if "confirm" in path else FORM
     # test_programs.py has a program to restart.
     expected = (404,) if address.startswith("POST") and "programs" in path else (200, 303)
+    if path.endswith("/player"):
+        expected = (409,)  # test_players.py has a gamepad in a game
     assert (await browser.call(method, path, data=form)).status in expected
 
 

@@ -10,11 +10,17 @@ from uinputrelay._kernel.ioctls import decode
 from uinputrelay._kernel.state import State
 
 from . import gamepads
-from .gamepads import COMMON, DUALSENSE, DUALSHOCK, SWITCH, X_INPUT, XBOX, XBOX_ONE
+from .gamepads import COMMON, DUALSENSE, DUALSHOCK, M30, SWITCH, X_INPUT, XBOX, XBOX_ONE
 from .pipes import raw
 
 KEY, ABS, SYN = 1, 3, (0, 0, 0)
 CLONE = replace(DUALSENSE, vendor=0x1234)
+
+
+def named(gamepad, *names):
+    return [replace(gamepad, name=name) for name in names]
+
+
 PAIRS = {
     "two makers": (DUALSENSE, XBOX, True),
     "two of an unknown model": (CLONE, CLONE, True),
@@ -24,6 +30,15 @@ PAIRS = {
     "equal codes with other ids": (CLONE, replace(CLONE, product=1), False),
     "known ids under hid-generic": (gamepads.GENERIC_DUALSENSE, DUALSENSE, False),
     "known ids under xpadneo": (gamepads.XPADNEO, XBOX, False),
+    "an M30 and a DualSense": (M30, DUALSENSE, False),
+    "an M30 and the model whose ids it has": (M30, X_INPUT, False),
+    "two M30": (M30, replace(M30, name="8Bitdo M30 gamepad"), True),
+    "an M30 and an arcade stick": (M30, replace(M30, name="8Bitdo NES30 Arcade(x)"), False),
+    "an unknown clone of an Xbox pad": (replace(XBOX, name="Fight Stick"), XBOX, False),
+    "an unknown clone of a DualShock": (replace(DUALSHOCK, name="Fight Stick"), DUALSHOCK, False),
+    "two models with one unknown id": (*named(CLONE, "PG-9076", "PG-9021"), False),
+    "two Stadia controllers": (*named(CLONE, "StadiaJJPL-fc51", "StadiaNT2K-2088"), True),
+    "two GameSir": (*named(CLONE, "Gamesir-G5_1A2B", "Gamesir-G5_03FF"), True),
     "an axis without a range": (
         replace(XBOX, absinfo={**XBOX.absinfo, 0: AbsInfo(0, 0, 0)}),
         DUALSENSE,
@@ -35,6 +50,21 @@ PAIRS = {
 @pytest.mark.parametrize(("one", "other", "expected"), PAIRS.values(), ids=PAIRS)
 def test_only_known_or_equal_gamepads_are_exchanged(one, other, expected):
     assert can_exchange(one, other) is can_exchange(other, one) is expected
+
+
+@pytest.mark.parametrize(
+    "gamepad",
+    [
+        *named(DUALSENSE, "Wireless Controller", "DualSense Edge Wireless Controller"),
+        *named(DUALSHOCK, "Sony Interactive Entertainment Wireless Controller"),
+        *named(XBOX, "Xbox Wireless Controller 4416226D773F", "bluez-hog-device"),
+        *named(X_INPUT, "Xbox Wireless Controller", "GuliKit Controller XW"),
+        *named(X_INPUT, "8Bitdo SF30 Pro", "8Bitdo SN30 Pro", "8BitDo Pro 2"),
+    ],
+    ids=lambda gamepad: gamepad.name,
+)
+def test_a_translated_model_is_recognised_by_each_of_its_names(gamepad):
+    assert has_common_layout(gamepad)
 
 
 @pytest.mark.parametrize("pair", [(XBOX, XBOX), (SWITCH, SWITCH), (DUALSENSE, DUALSHOCK)])

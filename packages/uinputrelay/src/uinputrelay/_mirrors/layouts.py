@@ -1,8 +1,14 @@
 """Know which control of a gamepad has which code, so that one model can feed another's mirror.
 
 A wrong button is worse than a wrong player number. So a layout counts only if the gamepad has known
-ids and exactly the expected buttons and axes. The same ids come with other codes under another
-driver, such as hid-generic or xpadneo. The Switch Pro is left out, since its triggers are buttons.
+ids, a known name, and exactly the expected buttons and axes. The same ids come with other codes
+under another driver, such as hid-generic or xpadneo. The Switch Pro is left out, since its triggers
+are buttons.
+
+The name counts because other makers borrow ids together with the descriptor. An 8BitDo M30 looks
+like an Xbox One S in everything else, but its button C sends the right trigger
+(retroarch-joypad-autoconfig, udev/8BitDo_M30_BT_X.cfg). The 8BitDo NES30, NES30 Arcade and Lite
+have these ids too (the gamepad list of Knulli), and SDL's database cannot tell any of them apart.
 
 The codes are those of drivers/hid/hid-playstation.c, and those that hid-input.c derives from the
 descriptors of Microsoft's gamepads. SDL's database of gamepads gives them the same meanings.
@@ -10,6 +16,7 @@ descriptors of Microsoft's gamepads. SDL's database of gamepads gives them the s
 
 from __future__ import annotations
 
+import re
 from collections.abc import Hashable, Mapping
 from dataclasses import dataclass, replace
 
@@ -78,24 +85,39 @@ _X_INPUT = Layout(
     axes=_SONY.axes,
     triggers=_SONY.triggers,
 )
-_LAYOUTS: Mapping[tuple[int, int], Layout] = {
-    (0x054C, 0x05C4): _SONY,  # DualShock 4
-    (0x054C, 0x09CC): _SONY,  # DualShock 4, second version
-    (0x054C, 0x0CE6): _SONY,  # DualSense
-    (0x054C, 0x0DF2): _SONY,  # DualSense Edge
-    (0x045E, 0x0B13): _XBOX,  # Xbox Series X|S
-    (0x045E, 0x0B20): _XBOX,  # Xbox One S, firmware 5
-    (0x045E, 0x0B22): _XBOX,  # Xbox Elite Series 2, firmware 5
-    (0x045E, 0x02FD): _XBOX_ONE,  # Xbox One S, firmware 3 or 4
-    (0x045E, 0x02E0): _X_INPUT,  # the first Xbox One S, and 8BitDo in X-input mode
+# The names are regular expressions in lower case. Over USB, Sony's names begin with the maker.
+_SONY_NAMES = (
+    r"(sony (computer|interactive) entertainment )?"
+    r"(dualshock 4 |dualsense |dualsense edge )?wireless controller"
+)
+# A GameSir Nova 2 Lite has this name too (xpadneo issue 594).
+_XBOX_NAMES = r"xbox (elite )?wireless controller"
+# bluetoothd can use a shortened name or its own for an LE device (see ``_inputs/matching.py``).
+_XBOX_LE_NAMES = rf"{_XBOX_NAMES}|xbox( wireless)?|bluez-hog-device"
+# RetroArch's profiles udev/8BitDo_*_BT_X.cfg give these four 8BitDo models the controls of an Xbox
+# gamepad. GuliKit's name is in xpadneo issue 391.
+_X_INPUT_NAMES = rf"{_XBOX_NAMES}|8bitdo (sf30 pro|sn30 pro\+?|pro 2)|gulikit controller xw"
+_LAYOUTS: Mapping[tuple[int, int], tuple[Layout, str]] = {
+    (0x054C, 0x05C4): (_SONY, _SONY_NAMES),  # DualShock 4
+    (0x054C, 0x09CC): (_SONY, _SONY_NAMES),  # DualShock 4, second version
+    (0x054C, 0x0CE6): (_SONY, _SONY_NAMES),  # DualSense
+    (0x054C, 0x0DF2): (_SONY, _SONY_NAMES),  # DualSense Edge
+    (0x045E, 0x0B13): (_XBOX, _XBOX_LE_NAMES),  # Xbox Series X|S
+    (0x045E, 0x0B20): (_XBOX, _XBOX_LE_NAMES),  # Xbox One S, firmware 5
+    (0x045E, 0x0B22): (_XBOX, _XBOX_LE_NAMES),  # Xbox Elite Series 2, firmware 5
+    (0x045E, 0x02FD): (_XBOX_ONE, _XBOX_NAMES),  # Xbox One S, firmware 3 or 4
+    (0x045E, 0x02E0): (_X_INPUT, _X_INPUT_NAMES),  # the first Xbox One S, and X-input modes
 }
+# The end of a name that differs between two gamepads of one model: "StadiaABCD-1234" (SDL issue
+# 7472), an Xbox gamepad's address (xpadneo issue 291), and GameSir's number (SDL issue 16190).
+_SERIAL_NUMBER = re.compile(r"(?<=^stadia).*| [0-9a-f]{12}$|_[0-9a-f]{2,}$")
 _GAMEPAD_BUTTONS = frozenset(range(codes.BTN_MISC, codes.BTN_DIGI))
 
 
 def layout_of(gamepad: Snapshot) -> Layout | None:
-    """Return the layout of a gamepad, or None unless its ids and its controls are known."""
-    layout = _LAYOUTS.get((gamepad.vendor, gamepad.product))
-    if layout is None:
+    """Return the layout of a gamepad, or None unless its ids, name and controls are known."""
+    layout, names = _LAYOUTS.get((gamepad.vendor, gamepad.product), (None, ""))
+    if layout is None or not re.fullmatch(names, _model_name(gamepad)):
         return None
     keys = set(gamepad.codes(codes.EV_KEY))
     expected = {code for button in layout.buttons for code in button}
@@ -109,16 +131,21 @@ def layout_of(gamepad: Snapshot) -> Layout | None:
     return layout if has_buttons and axes == {*layout.axes, *layout.triggers} else None
 
 
+def _model_name(gamepad: Snapshot) -> str:
+    """Return a gamepad's name without its serial number. Firmwares differ in case: "8Bitdo"."""
+    return _SERIAL_NUMBER.sub("", gamepad.name.strip().lower())
+
+
 def has_common_layout(gamepad: Snapshot) -> bool:
     """Return whether the relay can translate between this gamepad and other common models."""
     return layout_of(gamepad) is not None
 
 
 def model_of(gamepad: Snapshot) -> Hashable:
-    """Return a value that is equal for gamepads with the same ids and the same controls."""
+    """Return a value that is equal for gamepads with the same ids, name and controls."""
     ids = (gamepad.bus, gamepad.vendor, gamepad.product, gamepad.version)
     ranges = sorted((code, axis.minimum, axis.maximum) for code, axis in gamepad.absinfo.items())
-    return ids, frozenset(gamepad.codes(codes.EV_KEY)), tuple(ranges)
+    return ids, _model_name(gamepad), frozenset(gamepad.codes(codes.EV_KEY)), tuple(ranges)
 
 
 def family_of(gamepad: Snapshot) -> Hashable:

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 import uinputrelay
-from bluetooth_operator.claims.parameters import Lights, Parameters
+from bluetooth_operator.claims.parameters import AxisFilter, Lights, Parameters
 from bluetooth_operator.plan.claims.relay_state import desired_state
 from bluetooth_operator.plan.claims.resource_slice import devices
 from draplugin import Refused
@@ -169,3 +169,43 @@ def test_a_selector_can_demand_rumble_and_lights_even_while_the_relay_is_away(
     cluster = build.cluster(bonds=[build.stored(snapshot)])
     device, _ = devices(build.world(device=build.pad(connected=False), relay=None, cluster=cluster))
     assert device.attributes.keys() & {"rumble", "lights"} == offered
+
+
+XBOX_NODE = replace(PAD_NODE, vendor=0x045E, product=0x0B13)
+
+
+@pytest.mark.parametrize(
+    ("parameters", "lacking"),
+    [
+        ({"lights": {"player": 1}, "order": "connected"}, []),
+        ({"lights": {"player": 1, "color": "#ff0040"}, "order": "connected"}, ["color."]),
+        ({"lights": {"player": 1}}, ["player."]),
+    ],
+    ids=["the preset game", "a colour too", "only a number"],
+)
+async def test_only_lights_that_a_user_has_asked_for_give_an_event(build, parameters, lacking):
+    node = Node(build, mirror(XBOX_NODE))
+    await node.handler.prepare(claim(PAD, parameters))
+    assert [note.partition("has no lights for ")[2] for note in node.events] == lacking
+
+
+@pytest.mark.parametrize(
+    ("axis", "ignored"),
+    [
+        ({"flat": 13}, []),
+        ({"flat": 3300, "fuzz": 4}, ["flat 3300 of ABS_X"]),
+        ({"fuzz": 1000}, ["fuzz 1000 of ABS_X"]),
+    ],
+)
+async def test_a_value_that_would_silence_a_stick_gives_an_event(build, axis, ignored):
+    node = Node(build, mirror())
+    await node.handler.prepare(claim(PAD, {"axes": {"ABS_X": axis}}))
+    assert [note.partition(" ignores ")[2].partition(".")[0] for note in node.events] == ignored
+
+
+def test_a_dead_zone_that_is_ignored_does_not_hide_that_of_another_claim(build):
+    prepared = tuple(
+        build.claim(uid, Parameters(axes={"ABS_X": AxisFilter(flat=flat)}), [PLAIN])
+        for uid, flat in (("c1", 13), ("admin", 3300))
+    )
+    assert Node(build, PLAIN, prepared=prepared).desired().axes[0].flat == 13

@@ -132,6 +132,19 @@ def test_a_position_within_the_flat_is_reported_as_the_centre_if_the_axis_rests_
     assert reader.events() == [axis(RX, 130), SYN]
 
 
+def test_a_flat_for_a_larger_range_reaches_neither_the_events_nor_the_readers(
+    bench: Bench, plug: Plug, read: Read
+) -> None:
+    bench.apply(desired(gamepad(), axes={RX: Axis(3300, 3300), TRIGGER: Axis(flat=3300)}))
+    source = plug(gamepad())
+    (node,) = bench.wait_connected()
+    reader = read(node.path or "")
+    source.frame(axis(RX, 255))
+    bench.step_until_idle()
+    assert reader.events() == [axis(RX, 255), SYN]
+    assert (reader.absinfo(RX).flat, reader.absinfo(TRIGGER).flat) == (15, 15)
+
+
 def test_an_axis_that_moves_while_it_is_set_keeps_its_newest_value(
     bench: Bench, plug: Plug, read: Read
 ) -> None:

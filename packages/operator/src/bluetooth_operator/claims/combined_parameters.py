@@ -8,23 +8,23 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
-from uinputrelay import MAX_RESERVED, Axis, Lights, ReservedNumber, largest
+from uinputrelay import MAX_RESERVED, Axis, Lights, NodeState, ReservedNumber, fitting_axes, largest
 
-from .parameters import AXES, RUMBLE, Parameters
+from .parameters import RUMBLE, Parameters
 from .prepared import PreparedController
 
 
-def axes(all_parameters: Iterable[Parameters]) -> Mapping[int, Axis]:
+def axes(all_parameters: Iterable[Parameters], gamepads: Iterable[NodeState]) -> Mapping[int, Axis]:
     """Return the noise filter (fuzz) and the dead zone (flat) of each axis that a claim sets.
 
     The keys are evdev axis codes. If several claims configure an axis, the largest values apply.
+    A value that is too large for the controller's joystick mirrors, `gamepads`, is left out first,
+    so that it does not hide the value of another claim.
     """
-    return largest(
-        *(
-            {AXES[name]: Axis(axis.fuzz, axis.flat) for name, axis in parameters.axes.items()}
-            for parameters in all_parameters
-        )
-    )
+    settings = [parameters.axes_by_code for parameters in all_parameters]
+    for gamepad in gamepads:
+        settings = [fitting_axes(gamepad.snapshot, asked) for asked in settings]
+    return largest(*settings)
 
 
 def rumble(all_parameters: Iterable[Parameters]) -> bool:

@@ -126,6 +126,13 @@ class Parameters:
             raise ValueError("order must be address, connected, paired or switchedOn")
 
     @property
+    def axes_by_code(self) -> dict[int, uinputrelay.Axis]:
+        """The parameter `axes` as the relay takes it, by evdev axis code."""
+        return {
+            AXES[name]: uinputrelay.Axis(axis.fuzz, axis.flat) for name, axis in self.axes.items()
+        }
+
+    @property
     def has_joydev(self) -> bool:
         """Whether the containers get a file /dev/input/jsN, under whichever number."""
         return not self.discovery.isdisjoint({JOYDEV, JS0})

@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from bluezclient import Address
-from uinputrelay import NodeState, can_rumble, shown_by
+from uinputrelay import NodeState, can_rumble, fitting_axes, shown_by
 
 from .delivery import joysticks
 from .hidraw import gets_hidraw
-from .parameters import HIDRAW, RUMBLE, Lights, Parameters
+from .parameters import AXES, HIDRAW, RUMBLE, Lights, Parameters
 
 
 def unmet(
@@ -26,9 +26,11 @@ def unmet(
 ) -> Iterator[str]:
     """Yield a message for each of a claim's requests that a controller cannot meet.
 
-    Only joydev, hidraw, rumble and lights are checked. A message includes the remedy if there is
-    one. `kind` is the input kind of the controller, such as "gamepad".
+    Only axes, joydev, hidraw, rumble and lights are checked. A message includes the remedy if there
+    is one. `kind` is the input kind of the controller, such as "gamepad".
     """
+    for gamepad in joysticks(mirrors, kind):
+        yield from _too_large(address, asked, gamepad)
     if asked.has_joydev:
         yield from _joydev(address, joysticks(mirrors, kind))
     if HIDRAW in asked.discovery and not gets_hidraw(asked, mirrors):
@@ -46,8 +48,28 @@ def unmet(
     if RUMBLE in asked.feedback and not any(mirror.rumble for mirror in mirrors):
         yield _without_rumble(address, mirrors)
     shown = {name for mirror in mirrors for name in shown_by(mirror.snapshot)}
-    if lacking := [name for name in asked.lights.to_json() if name not in shown]:
+    # With `order`, the player number is meant for whichever gamepads can show it. The preset "game"
+    # of `kubectl bluetooth use` sets both for every gamepad, without being asked for lights.
+    optional = {"player"} if asked.order else set()
+    if lacking := [name for name in asked.lights.to_json() if name not in shown | optional]:
         yield f"Controller {address} has no lights for {' and '.join(lacking)}."
+
+
+def _too_large(address: Address, asked: Parameters, gamepad: NodeState) -> Iterator[str]:
+    """Yield a message if the relay ignores a fuzz or a flat, because it would silence its axis."""
+    fitting = fitting_axes(gamepad.snapshot, asked.axes_by_code)
+    ignored = []
+    for name, axis in asked.axes.items():
+        kept = fitting[AXES[name]]
+        if kept.flat != axis.flat:
+            ignored.append(f"flat {axis.flat} of {name}")
+        if kept.fuzz != axis.fuzz:
+            ignored.append(f"fuzz {axis.fuzz} of {name}")
+    if ignored:
+        yield (
+            f"Controller {address} ignores {', '.join(ignored)}. A value has to be less than half"
+            " of the range that the axis has on this model."
+        )
 
 
 def _joydev(address: Address, mirrors: Sequence[NodeState]) -> Iterator[str]:

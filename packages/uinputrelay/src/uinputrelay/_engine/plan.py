@@ -14,6 +14,7 @@ from typing import NamedTuple
 
 from inputid import codes
 
+from .._forwarding.axislimits import fitting_axes
 from .._inputs.discovery import InputNode
 from .._inputs.matching import assign, nodes_by_id
 from .._mirrors.numbers import reserved_minors
@@ -286,7 +287,8 @@ def _desired_nodes(
             continue
         peripheral, listed = peripherals[mirror_id.address]
         if mirror_id in listed:
-            target = NodeTarget(listed[mirror_id].types, peripheral.axes, peripheral.exclusive)
+            axes = fitting_axes(node.snapshot, peripheral.axes)
+            target = NodeTarget(listed[mirror_id].types, axes, peripheral.exclusive)
         elif mirror_id in keyboards:
             continue
         elif node.input_node is not None or not node.was_desired:

@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from uinputrelay import MAX_NODES, MAX_RESERVED, DesiredNode, DesiredPeripheral, DesiredState
 
 from ...claims import combined_parameters
+from ...claims.delivery import joysticks
 from ...claims.inputs_filter import event_types
 from ...claims.parameters import HIDRAW
 from ...world import World
@@ -75,7 +76,9 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
         address=controller.address.colons,
         adapter=controller.adapter.colons,
         nodes=(*nodes, *_replaced(world, controller))[:MAX_NODES],
-        axes=combined_parameters.axes(parameters),
+        axes=combined_parameters.axes(
+            parameters, joysticks(world.mirrors(controller.address), kind)
+        ),
         awake=is_awake(world, controller),
         exclusive=peripheral is None or not peripheral.spec.shared_with_node,
         last_disconnection=_last_disconnection(world, controller),

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 from bluetooth_operator.plan.claims.resource_slice import devices
-from bluetooth_operator.world import MissingInputNode
+from bluetooth_operator.world import HidDriver, MissingInputNode
 from bluezclient import Link, Reason
 
 from .conftest import INFO, NOW, REMOTE_NODE
@@ -36,9 +36,19 @@ def fault_in(status):
     return next((found for found in status.conditions if found.type == "Stable"), None)
 
 
-def with_failed_driver(build, device):
-    missing = {build.pad_address: MissingInputNode(NOW - 11)}
-    return world_of(build, device, on_for=11, has_nodes=False, missing_nodes=missing)
+def without_nodes(build, device, driver, status=None):
+    missing = {build.pad_address: MissingInputNode(NOW - 11, driver=driver)}
+    return world_of(build, device, on_for=11, has_nodes=False, missing_nodes=missing, status=status)
+
+
+@pytest.mark.parametrize("driver", [HidDriver.STARTING, HidDriver.UNKNOWN])
+@pytest.mark.parametrize("has_failed_before", [False, True])
+def test_a_late_input_node_is_not_blamed_on_the_driver(build, driver, has_failed_before):
+    before = status_of(without_nodes(build, {}, HidDriver.FAILED)) if has_failed_before else None
+    status = status_of(without_nodes(build, {}, driver, before))
+    assert fault_in(status) is None
+    assert "has no device file yet" in status.conditions[0].message
+    assert "failed" not in status.conditions[0].message
 
 
 @pytest.mark.parametrize(
@@ -64,7 +74,7 @@ def test_the_name_of_the_radio_is_blamed_only_if_the_administrator_has_set_it(bu
 
 @pytest.mark.parametrize(("device", "advice"), [(CLONE, "Switch mode"), ({}, "dmesg")])
 def test_a_failed_driver_is_still_named_after_the_connection_has_ended(build, device, advice):
-    failed = status_of(with_failed_driver(build, device))
+    failed = status_of(without_nodes(build, device, HidDriver.FAILED))
     later = status_of(world_of(build, device, has_nodes=False, status=failed))
     ready, *_ = later.conditions
     assert fault_in(later).reason == "DriverFailed"

@@ -81,6 +81,7 @@ def test_a_pad_whose_driver_has_failed_is_no_success(terminal):
     failed = copy.deepcopy(READY)
     failed["status"]["inputs"] = []
     fault = {"type": "Stable", "status": "False", "reason": "DriverFailed", "message": "Its mode."}
+    failed["status"]["conditions"][0] |= {"status": "False", "reason": "InputNodeMissing"}
     failed["status"]["conditions"].append(fault)
     cluster = kubectl(REQUESTS["Paired Paired"], **{"get peripherals": failed})
     with pytest.raises(problem.Problem, match=r"is paired, but does not work\. Its mode\."):

@@ -303,8 +303,7 @@ def test_pair_waits_for_the_inputs_of_a_pad_that_failed_in_its_earlier_mode(monk
     )
     monkeypatch.setattr(next_step, "_INTERVAL", 0)
     monkeypatch.setattr(next_step, "find", lambda *_: later)
-    assert next_step.failure_of(early) == "It failed."
-    assert next_step.failure_of(next_step.wait_for_inputs(None, early)) == ""
+    assert next_step.wait_for_inputs(None, early) == later
 
 
 PARTY = {"game": App("4", "red blue")}

@@ -18,7 +18,13 @@ from kubectl_bluetooth.model.players import vacancies
 from kubectl_bluetooth.model.reasons import CONNECTED_BY_CABLE, ON_USB_CABLE
 from kubectl_bluetooth.model.text import folded
 
-from .words import problem_of_controller, problem_of_radio, problem_on_cable, state_of_pairing
+from .words import (
+    BEING_SET_UP,
+    problem_of_controller,
+    problem_of_radio,
+    problem_on_cable,
+    state_of_pairing,
+)
 
 # The picture for each input class. It is used if the input kind that the operator reports is
 # missing or has no picture. The first class in this table that a device has decides.
@@ -196,9 +202,18 @@ def _why_player_stays(known: Peripheral) -> str:
 
 
 def _problem(known: Peripheral) -> str:
+    is_connected = known.connected.status == "True"
+    # The failure belongs to an earlier connection, unless the present one lacks its input nodes.
+    is_outdated = (
+        known.stable.reason == "DriverFailed"
+        and is_connected
+        and known.shown.reason != "InputNodeMissing"
+    )
     is_explained = known.shown.reason in ("NoInputNode", "InputNodeMissing", "LinkLost")
-    if known.stable.status == "False" and (is_explained or not known.advice):
+    if known.stable.status == "False" and not is_outdated and (is_explained or not known.advice):
         return problem_of_controller(known.stable.reason)
+    if is_connected and known.shown.reason == "NoInputNode":
+        return BEING_SET_UP
     if not known.advice:
         return ""
     if known.shown.reason == ON_USB_CABLE:

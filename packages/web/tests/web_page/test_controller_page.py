@@ -88,3 +88,28 @@ async def test_the_manifest_and_its_icons_need_no_login(browser):
         assert (
             "{}x{}".format(*(int.from_bytes(data[at : at + 4]) for at in (16, 20))) == icon["sizes"]
         )
+
+
+@pytest.mark.parametrize(
+    ("is_connected", "reason", "has_failed", "start"),
+    [
+        (True, "NoInputNode", False, "It is connected, and its buttons are being set up."),
+        (True, "NoInputNode", True, "It is connected, and its buttons are being set up."),
+        (True, "InputNodeMissing", False, "It is connected, but its buttons do not work yet."),
+        (True, "InputNodeMissing", True, "Its buttons do not work in this mode."),
+        (False, "NoInputNode", True, "Its buttons do not work in this mode."),
+        (True, "Ready", True, ""),
+    ],
+)
+def test_only_a_failed_driver_is_a_reason_to_pair_again(is_connected, reason, has_failed, start):
+    conditions = [
+        {"type": "Ready", "status": str(reason == "Ready"), "reason": reason, "message": "Text."},
+        {"type": "Connected", "status": str(is_connected), "reason": "Connected"},
+    ]
+    if has_failed:
+        conditions.append({"type": "Stable", "status": "False", "reason": "DriverFailed"})
+    problem = Controller.of(
+        {"metadata": {"name": PAD}, "status": {"conditions": conditions}}
+    ).problem
+    assert problem.partition(".")[0] == start.removesuffix(".")
+    assert ("pair it again" in problem) is ("mode" in start)

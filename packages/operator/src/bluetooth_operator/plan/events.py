@@ -142,7 +142,7 @@ def _is_notable(old: Condition | None, new: Condition) -> bool:
     if new.type == "Ready":
         return new.reason in _ONLY_IN_READY
     if new.type != "Connected":
-        return new.reason != Reason.DRIVER_FAILED  # InputNodeMissing has just said so
+        return True
     if new.holds:
         return old is None or old.reason not in _NORMAL_DISCONNECTIONS
     if new.reason == Reason.ON_USB_CABLE:

@@ -109,8 +109,6 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     if not is_speaker:
         terminal.wait()
         paired = next_step.wait_for_inputs(kubectl, paired)
-        if failure := next_step.failure_of(paired):
-            raise Problem(f"{paired.label} is paired, but does not work. {failure}", UNFINISHED)
     if sys.stdout.isatty() and not is_speaker:
         terminal.say(f"{paired.label} is paired.")
         return next_step.suggest_next_step(kubectl, terminal, paired, may_ask=may_ask)

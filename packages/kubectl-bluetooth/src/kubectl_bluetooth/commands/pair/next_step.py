@@ -24,8 +24,9 @@ from ...problem import OK, UNFINISHED, Problem
 from ...terminal import Terminal
 
 # The operator learns the kind of a device when its input nodes appear, just after the pairing.
-# After ten seconds without them, it reports that the driver has failed.
 _KIND_KNOWN_WITHIN = 20.0  # seconds
+# The operator reports InputNodeMissing after 10 seconds, and ends the connection after at most 45.
+_LATE_NODES_WITHIN = 60.0  # seconds
 _INTERVAL = 1.0  # seconds
 _RESTART_TIMEOUT = 120  # seconds
 
@@ -33,25 +34,31 @@ _RESTART_TIMEOUT = 120  # seconds
 def wait_for_inputs(kubectl: Kubectl, paired: Peripheral) -> Peripheral:
     """Poll a newly paired device until its input classes, such as joystick, are known. Return it.
 
-    The wait ends early if the device is not connected, or if the operator misses its input nodes.
-    The condition Stable does not end it, because it can be left over from an earlier pairing.
+    The wait ends early if the device is not connected. Raises Problem if the operator knows a
+    fault, or if the input nodes that it has missed do not appear. The condition Stable alone does
+    not end the wait, because it can be left over from an earlier pairing.
     """
-    end = time.monotonic() + _KIND_KNOWN_WITHIN
-    while not paired.inputs and paired.connected.status == "True" and time.monotonic() < end:
-        if paired.ready.reason == "InputNodeMissing":
+    start = time.monotonic()
+    was_missing = False
+    while not paired.inputs and paired.connected.status == "True":
+        is_missing = paired.ready.reason == "InputNodeMissing"
+        was_missing |= is_missing
+        if is_missing and paired.stable.reason == "DriverFailed":
+            break
+        if time.monotonic() >= start + (_LATE_NODES_WITHIN if was_missing else _KIND_KNOWN_WITHIN):
             break
         time.sleep(_INTERVAL)
         paired = find(kubectl, paired.name)
+    if not paired.inputs and paired.stable.status == "False":
+        failure = f"{paired.label} is paired, but does not work. {paired.stable.message}"
+        raise Problem(failure, UNFINISHED)
+    if not paired.inputs and was_missing:
+        raise Problem(
+            f"{paired.label} is paired, but has no device file yet. Press a button on it, and run"
+            ' "kubectl bluetooth list" to see whether it is ready.',
+            UNFINISHED,
+        )
     return paired
-
-
-def failure_of(paired: Peripheral) -> str:
-    """Return why a newly paired device has delivered no input, if the operator knows a fault."""
-    if paired.inputs:
-        return ""
-    if paired.stable.status == "False":
-        return paired.stable.message
-    return paired.ready.message if paired.ready.reason == "InputNodeMissing" else ""
 
 
 def suggest_next_step(

@@ -46,10 +46,10 @@ def input_ready(world: World, controller: Controller) -> Condition:
             return condition("InputReady", False, Reason.ON_USB_CABLE, message)
         fault = stability(world, controller)
         message = (
-            "The device is connected, but has no device file. The operator ends the connection; if"
-            " it stays off then, press a button. "
+            "The device is connected, but has no device file yet. If none appears, the operator"
+            " ends the connection; if the device stays off then, press a button. "
         )
-        dmesg = f'If this lasts, run "dmesg" on node {world.node} to see why its driver has failed.'
+        dmesg = f'If this lasts, run "dmesg" on node {world.node} to see why.'
         message += fault.message if fault else dmesg
         return condition("InputReady", False, Reason.INPUT_NODE_MISSING, message)
     if sends_nothing(world.mirrors(controller.address)):

@@ -20,7 +20,7 @@ from ...kinds.reasons import Reason
 from ...world import World
 from .controller import Controller
 from .descriptions import description_of, input_kind_of
-from .missing_input_node import lacks_input_node, lacks_service_records
+from .missing_input_node import has_failed_driver, lacks_input_node, lacks_service_records
 from .radio_name import name_hint
 
 STABLE = "Stable"
@@ -83,12 +83,15 @@ def _lasting_fault(world: World, controller: Controller) -> Condition | None:
     if not _is_gamepad(world, controller) or _has_proven_itself(world, controller):
         return None
     is_on_usb = world.relay_state(controller.address).on_usb
-    if lacks_input_node(world, controller.address) and not is_on_usb:
+    if has_failed_driver(world, controller.address) and not is_on_usb:
         message = f"The kernel's driver has failed for it. {_driver_advice(world, controller)}"
         return condition(STABLE, False, Reason.DRIVER_FAILED, message)
     peripheral = world.objects.peripherals.get(controller.address)
+    outdated = {Reason.DROPS_WITHOUT_INPUT}
+    if lacks_input_node(world, controller.address):  # the driver has not failed in this connection
+        outdated.add(Reason.DRIVER_FAILED)
     for known in peripheral.status.conditions if peripheral else ():
-        if known.type == STABLE and known.reason != Reason.DROPS_WITHOUT_INPUT:
+        if known.type == STABLE and known.reason not in outdated:
             return known
     if is_flapping(world, controller) and not is_on_usb:
         advice = flapping_advice(world, controller)

@@ -16,7 +16,7 @@ from uinputrelay._kernel.restpositions import rest_positions
 from uinputrelay._kernel.state import State
 from uinputrelay._model import MirrorId
 
-from .gamepads import DUALSENSE, SWITCH
+from .gamepads import DUALSENSE, M30, SWITCH
 from .pipes import MirrorPipe, NodePipe, raw
 
 SYN = (0, 0, 0)
@@ -331,3 +331,12 @@ def test_a_seat_that_cannot_be_granted_changes_nothing(relay, playing, wanted):
     relay.play(playing)
     relay.want(B=wanted)
     assert (relay.seats, relay.players.granted_seat_of("B")) == ("ABC", "")
+
+
+def test_a_clone_that_an_earlier_relay_has_exchanged_returns_to_its_own_mirror(relay, monkeypatch):
+    relay.play("CAB")
+    assert relay.players.seat_of("C") == "A"
+    monkeypatch.setitem(MODELS, "C", M30)
+    relay.start()
+    assert relay.send("C", TAP) == "C"
+    assert {relay.send("A", TAP), relay.send("B", TAP)} == {"A", "B"}

@@ -23,7 +23,7 @@ CHART = DEPLOY.parent / "charts/bluetooth-operator"
 COPIES = {
     **{name: name for name in SOURCES},
     "deviceclass.yaml": "samples/bluetooth-input/deviceclass.yaml",
-    "reservations.yaml": "base/reservations.yaml",
+    "reservations.yaml": "reservations/policy.yaml",
     "claim-by-annotation.yaml": "components/claim-by-annotation/policy.yaml",
     "encrypted-keys.yaml": "components/encrypted-keys/operator.yaml",
     "liken-status.yaml": "components/liken-status/operator.yaml",

@@ -39,7 +39,7 @@ kustomization() {
     done
     if [ -z "$(choice "$BY_ANNOTATION")" ] && has_mutating_policies; then folders="$folders deploy/components/$BY_ANNOTATION,"; fi
     resources=deploy/base
-    ! has_mutating_policies || resources="$resources, deploy/base/reservations.yaml"
+    ! has_mutating_policies || resources="$resources, deploy/reservations"
     if is_on web; then
         write_web_settings "$work/web"
         folders="$folders web"

@@ -23,7 +23,7 @@ pytestmark = [
     ),
 ]
 
-POLICY = str(DEPLOY / "base/reservations.yaml")
+POLICY = str(DEPLOY / "reservations/policy.yaml")
 
 
 async def set_spec(keyboard, **spec):

@@ -276,7 +276,7 @@ def test_the_policy_for_the_annotation_is_added_where_the_server_has_its_kind(va
     policy = comparable((DEPLOY / "components/claim-by-annotation/policy.yaml").read_text())
     found = {key: objects[key] for key in policy.keys() & objects.keys()}
     assert found == (policy if is_served and not values else {})
-    always = comparable((DEPLOY / "base/reservations.yaml").read_text())
+    always = comparable((DEPLOY / "reservations/policy.yaml").read_text())
     found = {key: objects[key] for key in always.keys() & objects.keys()}
     assert found == (always if is_served else {})
 

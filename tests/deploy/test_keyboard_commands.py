@@ -16,7 +16,7 @@ from .test_workloads import DRIVER, NAMES, Home, has_component, home, nodes  # n
 
 pytestmark = [pytest.mark.api, pytest.mark.timeout(600)]
 KEYBOARD = NAMES["keyboard"]
-POLICY = DEPLOY / "base/reservations.yaml"
+POLICY = DEPLOY / "reservations/policy.yaml"
 
 
 def spec_of(room):

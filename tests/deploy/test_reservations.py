@@ -18,7 +18,7 @@ pytestmark = [
     pytest.mark.newer_kubernetes("MutatingAdmissionPolicy"),
 ]
 
-POLICY = str(DEPLOY / "base/reservations.yaml")
+POLICY = str(DEPLOY / "reservations/policy.yaml")
 CLASSES = "/apis/resource.k8s.io/v1/deviceclasses"
 CLAIMS = "/apis/resource.k8s.io/v1/namespaces/default/resourceclaims"
 OURS = 'device.driver == "bluetooth.liken.sh"'

@@ -1,7 +1,5 @@
 # Keeps the scheduler from giving a reserved device to another namespace, whose pod could not start
 # but would occupy the device. The operator enforces spec.reservedFor without this policy too.
-#
-# kustomization.yaml does not list this file, because Kubernetes serves its kinds only since 1.36.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:

@@ -286,7 +286,12 @@ def test_every_value_is_tested_and_documented():
     defaults = yaml.safe_load(text)
     names = {*defaults, *(f"images.{name}" for name in defaults["images"])} - {"images"}
     compared = {*EVERYTHING, "liken", "labeledNodes", "kubeletRoot", "crds", "deviceClass", "web"}
-    assert names == compared | {*OWN_VALUES, "claimByAnnotation", "debugLogs"}
+    assert names == compared | {
+        *OWN_VALUES,
+        "claimByAnnotation",
+        "debugLogs",
+        "prepareNodeDisconnects",
+    }
     # helm.md sends its readers to values.yaml, so each value needs a comment directly above it.
     commented = re.findall(r"^ *#.*\n( *\w+):", text, re.MULTILINE)
     members = [f"  {name}" for group in ("images", "web") for name in defaults[group]]

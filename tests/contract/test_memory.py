@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import AsyncIterator
-from dataclasses import replace
 from operator import attrgetter
 
 import pytest
@@ -151,7 +150,8 @@ async def test_the_operator_starts_below_its_limit_with_ten_claims_of_many_small
         peak = read_peak(product.cgroup(operator))
         print(f"{case}: peak {peak:.1f}, now {memory.unreclaimable:.1f} of {memory.limit:.0f} MiB")
         assert (operator["restartCount"], memory.oom_kills) == (0, 0)
-        assert not replace(memory, unreclaimable=peak).is_near_limit
+        # The peak includes the mapped code, for which `is_near_limit` would leave room again.
+        assert peak < memory.limit
     finally:
         for name in names:
             await client.delete(RESOURCECLAIMS, name, room)

@@ -35,6 +35,7 @@ from draplugin.driver import _wire as wire
 from draplugin.driver._claimservice import ClaimService
 from draplugin.driver._model import PreparedClaim
 from draplugin.driver.slices._plan import Plan
+from draplugin.driver.slices._publisher import PoolWriter
 from draplugin.kube import RESOURCECLAIMS, NotFound
 
 DRIVER = "fortune.example.com"
@@ -98,25 +99,25 @@ def breaks(check: str) -> Callable[[Any], Any]:
 
 @breaks("test_the_node_owns_the_slices")
 async def publishes_without_owner() -> AsyncIterator[DriverFactory]:
-    async def no_owner(_: SlicePublisher) -> None:
+    async def no_owner(_: PoolWriter) -> None:
         return None
 
-    with mock.patch.object(SlicePublisher, "_owner", no_owner):
+    with mock.patch.object(PoolWriter, "_owner", no_owner):
         yield driver()
 
 
 @breaks("test_a_deleted_slice_is_created_again")
 async def writes_slices_only_once() -> AsyncIterator[DriverFactory]:
-    original, written = SlicePublisher._write, set[SlicePublisher]()
+    original, written = PoolWriter._write, set[PoolWriter]()
 
     # A publisher that only ignored the event would still notice an early deletion, because it reads
     # the slices again after each write.
-    async def once(self: SlicePublisher, writes: Plan) -> None:
+    async def once(self: PoolWriter, writes: Plan) -> None:
         if self not in written:
             await original(self, writes)
             written.add(self)
 
-    with mock.patch.object(SlicePublisher, "_write", once):
+    with mock.patch.object(PoolWriter, "_write", once):
         yield driver()
 
 

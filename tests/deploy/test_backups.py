@@ -83,6 +83,8 @@ def test_helm_installs_after_a_restore_and_a_second_one_completes_it(kubectl, pl
     assert "has no keys" in plugin("backup", "pads.json", "--force", "-n", "default", status=3)
     kubectl("delete", "-f", str(INSTALL))
     kubectl("delete", "crd", "--all")
+    policies = "validatingadmissionpolicies,validatingadmissionpolicybindings"
+    kubectl("delete", policies, "--selector=app.kubernetes.io/part-of=bluetooth.liken.sh")
     assert "once the operator runs" in plugin("restore", "pads.json", "-n", "pads", "--yes")
     assert "nothing is left to restore" in plugin("restore", "pads.json", "-n", "pads")
     helm("install", "bluetooth", CHART, "-n", "pads", f"--kubeconfig={kubectl.kubeconfig}")

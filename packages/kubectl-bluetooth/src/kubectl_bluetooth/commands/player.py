@@ -1,6 +1,6 @@
 """`kubectl bluetooth player`: give a gamepad another player number, in the running game.
 
-The gamepad that had this number gets the old number of the first.
+It exchanges numbers with the gamepad that has the requested number.
 """
 
 from __future__ import annotations

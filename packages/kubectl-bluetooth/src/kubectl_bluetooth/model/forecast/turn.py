@@ -69,7 +69,11 @@ class Restart:
 
 @dataclass(frozen=True)
 class Reserve:
-    """Reserve a keyboard for `namespace` instead of `earlier`. An empty name is no reservation."""
+    """A step that changes the namespace for which a keyboard is reserved.
+
+    `earlier` is the namespace before the step, and `namespace` is the one after it. Either is empty
+    if the keyboard is not reserved at that time.
+    """
 
     controller: Controller
     namespace: str

@@ -13,8 +13,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from kubectl_bluetooth.model.claims.template import Requirements, template
-from kubectl_bluetooth.model.cluster import Cluster, Workload, key_of, results
 from kubectl_bluetooth.model.objects import GROUP, Peripheral, address_of
+from kubectl_bluetooth.model.snapshot import Snapshot, key_of, results
+from kubectl_bluetooth.model.workloads import Workload
 
 from harness.cluster import standin
 from harness.cluster.client import ApiClient, Object
@@ -96,7 +97,7 @@ class Household:
         change = {"spec": {"replicas": replicas}}
         assert self._api.patch(f"{self._deployments}/{name}/scale", change).error is None
 
-    def settle(self) -> Cluster:
+    def settle(self) -> Snapshot:
         """Wait until each pod runs or cannot be scheduled, and return the household's objects.
 
         The scheduler tries a pod again only after up to ten seconds. It tries a new pod at once, so
@@ -129,7 +130,7 @@ class Household:
         pods, _ = wait_until(look, str(self), accept=lambda found: found[1], seconds=_TIMEOUT)
         return pods
 
-    def _read(self) -> Cluster:
+    def _read(self) -> Snapshot:
         def by_key(path: str, kind: str = "") -> dict[str, Object]:
             return {key_of(item): item | {"kind": kind} for item in self._items(path)}
 
@@ -138,7 +139,7 @@ class Household:
             return {name: item for name, item in by_key(path).items() if name in names}
 
         deployments = by_key(self._deployments, "Deployment").values()
-        return Cluster(
+        return Snapshot(
             pods=by_key(self._pods, "Pod"),
             workloads={Workload.of(item): item for item in deployments},
             claims=by_key(f"{self._own_dra}/resourceclaims"),

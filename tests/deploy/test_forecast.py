@@ -10,11 +10,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from kubectl_bluetooth.model.claims.single_claim import device_class
-from kubectl_bluetooth.model.cluster import Cluster, Workload
 from kubectl_bluetooth.model.forecast.forecast import forecast
 from kubectl_bluetooth.model.forecast.gains import playable
 from kubectl_bluetooth.model.forecast.turn import Restart, Start, Stop, to_play, to_restart
 from kubectl_bluetooth.model.programs import allocated_to, program_of
+from kubectl_bluetooth.model.snapshot import Snapshot
+from kubectl_bluetooth.model.workloads import Workload
 
 from harness.cluster import controlplane
 from harness.cluster.client import ApiClient
@@ -79,7 +80,7 @@ def check_page(now, workload, found):
     if any(now.fault_of(controller) for controller in now.controllers):
         return
     objects = [*now.peripherals.values()], [*now.templates.values()], now.workloads
-    on_page = ask(Cluster.partial(*objects, [*now.claims.values()]), workload)
+    on_page = ask(Snapshot.partial(*objects, [*now.claims.values()]), workload)
     assert (bool(on_page.gains), on_page.obstacle is None) == (
         bool(found.gains),
         found.obstacle is None,

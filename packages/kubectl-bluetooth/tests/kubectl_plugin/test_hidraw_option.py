@@ -13,8 +13,8 @@ from kubectl_bluetooth.model.claims.selection import Selection
 from kubectl_bluetooth.model.claims.selector_mismatch import ATTRIBUTES, fits
 from kubectl_bluetooth.model.claims.single_claim import claim
 from kubectl_bluetooth.model.claims.template import Requirements, template
-from kubectl_bluetooth.model.cluster import Cluster, devices_of
 from kubectl_bluetooth.model.programs import Program
+from kubectl_bluetooth.model.snapshot import Snapshot, devices_of
 from kubectl_bluetooth.problem import USAGE, Problem
 
 from .conftest import RecordedKubectl
@@ -99,7 +99,7 @@ def test_the_option_is_refused_where_no_controller_is_given(option):
     ],
 )
 def test_the_notes_warn_and_say_if_no_selected_device_has_the_attribute(devices, named, is_missing):
-    cluster = Cluster(slices=slices(*devices))
+    cluster = Snapshot(slices=slices(*devices))
     text = " ".join(hidraw_option.notes(cluster, with_hidraw(named=named)))
     assert "SDL orders the players itself" in text
     assert "No real gamepad has confirmed" in text
@@ -108,11 +108,11 @@ def test_the_notes_warn_and_say_if_no_selected_device_has_the_attribute(devices,
 
 
 def test_nothing_is_said_about_devices_that_the_user_may_not_read():
-    assert "None of" not in " ".join(hidraw_option.notes(Cluster(), with_hidraw()))
+    assert "None of" not in " ".join(hidraw_option.notes(Snapshot(), with_hidraw()))
 
 
 def test_the_page_does_not_rule_out_a_selector_for_the_attribute():
-    (controller,) = Cluster.partial([READY], [], {}).controllers
+    (controller,) = Snapshot.partial([READY], [], {}).controllers
     assert fits([f"has({ATTRIBUTES}.hidraw)"], controller.attributes)
 
 
@@ -121,9 +121,9 @@ def test_the_option_is_read_back_and_its_loss_is_announced():
     after = replace(before, hidraw=False)
     assert before.command(GAME).endswith("--players 2 --hidraw")
     assert after == Selection.of(template(GAME, Requirements(players=2)))
-    (note,) = selection_change.comparison(Cluster(), Program(GAME), before, after)
+    (note,) = selection_change.comparison(Snapshot(), Program(GAME), before, after)
     assert "Without --hidraw it loses" in note
-    assert list(selection_change.comparison(Cluster(), Program(GAME), before, before)) == []
+    assert list(selection_change.comparison(Snapshot(), Program(GAME), before, before)) == []
 
 
 @pytest.mark.parametrize("words", [PAD.address, "--players 2"])

@@ -12,8 +12,8 @@ from kubectl_bluetooth.commands import listing
 from kubectl_bluetooth.commands.doctor import devices
 from kubectl_bluetooth.commands.player import set_player
 from kubectl_bluetooth.completion import completions
-from kubectl_bluetooth.model.cluster import Cluster
 from kubectl_bluetooth.model.objects import DISCONNECT, PLAYER
+from kubectl_bluetooth.model.snapshot import Snapshot
 from kubectl_bluetooth.problem import UNFINISHED, Problem
 from kubectl_bluetooth.terminal import operator_timeout
 
@@ -116,7 +116,7 @@ def test_a_refusal_says_why_and_what_works(terminal, monkeypatch, cluster, numbe
 
 
 def test_no_cause_is_guessed_if_the_claim_cannot_be_read(terminal, monkeypatch):
-    monkeypatch.setattr(read_cluster, "read_if_used", lambda _: Cluster())
+    monkeypatch.setattr(read_cluster, "read_if_used", lambda _: Snapshot())
     with pytest.raises(Problem, match=rf"with red \({RED}\)\. .* only be player 2"):
         set_player(Operator(game("red blue:odd")), terminal, "blue", 1)
 

@@ -3,10 +3,10 @@
 import pytest
 from kubectl_bluetooth.commands.use import environment
 from kubectl_bluetooth.model.claims.template import Requirements, template
-from kubectl_bluetooth.model.cluster import devices_of
 from kubectl_bluetooth.model.diagnosis import privilege
 from kubectl_bluetooth.model.diagnosis.privilege import HIDAPI
 from kubectl_bluetooth.model.programs import Program
+from kubectl_bluetooth.model.snapshot import devices_of
 from kubectl_bluetooth.model.variables import SDL
 
 from .conftest import RecordedKubectl, refused

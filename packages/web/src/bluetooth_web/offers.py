@@ -11,10 +11,10 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from kubectl_bluetooth.model.claims.selection import DEVICE_CLASS
-from kubectl_bluetooth.model.cluster import devices_of, options, requests
 from kubectl_bluetooth.model.forecast.forecast import Forecast, forecast
 from kubectl_bluetooth.model.forecast.placement import HOSTNAME
 from kubectl_bluetooth.model.forecast.turn import Restart, Turn, stopped_by, to_play, to_restart
+from kubectl_bluetooth.model.snapshot import devices_of, options, requests
 from kubectl_bluetooth.model.volumes import loses_volumes
 
 from .programs import Program, key_of

@@ -26,13 +26,12 @@ from draplugin.kube import (
 )
 from kubectl_bluetooth.model import programs as shared
 from kubectl_bluetooth.model.claims.selection import Selection
-from kubectl_bluetooth.model.cluster import Cluster as Objects
-from kubectl_bluetooth.model.cluster import Workload, annotations_of
 from kubectl_bluetooth.model.diagnosis.checks import Diagnosis, Stage, diagnose
 from kubectl_bluetooth.model.diagnosis.rename_warning import broken_by_rename
 from kubectl_bluetooth.model.forecast.shortage import wants
 from kubectl_bluetooth.model.managers import owner_of
-from kubectl_bluetooth.model.workloads import LABEL, RESTARTER
+from kubectl_bluetooth.model.snapshot import Snapshot, annotations_of
+from kubectl_bluetooth.model.workloads import LABEL, RESTARTER, Workload
 
 from .cluster import Cluster
 from .service_account_check import is_allowed
@@ -68,7 +67,7 @@ class Program:
     """A workload that `kubectl bluetooth use` has given controllers to, as the web page sees it."""
 
     # The part of the cluster's objects that the page may read.
-    objects: Objects
+    objects: Snapshot
     # The workload with its ResourceClaimTemplates.
     known: shared.Program
     # The page's current time, in seconds since the epoch.
@@ -240,12 +239,12 @@ class Programs:
         )
         return {program.key: program for program in found if program.known.templates}
 
-    def objects(self) -> Objects:
+    def objects(self) -> Snapshot:
         """Return the part of the cluster that the page knows, without reading anything."""
         last = self._last
         peripherals = list(self._cluster.peripherals.items.values())
         fixed = [workload for workload in last.workloads if not last.may_play(workload)]
-        return Objects.partial(peripherals, last.templates, last.workloads, last.claims, fixed)
+        return Snapshot.partial(peripherals, last.templates, last.workloads, last.claims, fixed)
 
     async def restart(self, workload: Workload) -> None:
         """Restart a workload as `kubectl rollout restart` does. Raises ApiError."""

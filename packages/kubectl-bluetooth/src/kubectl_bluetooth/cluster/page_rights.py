@@ -12,8 +12,7 @@ from collections.abc import Iterator
 from functools import partial
 from typing import NamedTuple
 
-from ..model.cluster import Workload
-from ..model.workloads import PLAY_POLICY, RESTART_POLICY, RESTARTER
+from ..model.workloads import PLAY_POLICY, RESTART_POLICY, RESTARTER, Workload
 from ..terminal.steps import Step
 from .kubectl import Kubectl, KubectlError, Object
 

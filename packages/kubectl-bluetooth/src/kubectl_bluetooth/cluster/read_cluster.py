@@ -10,9 +10,10 @@ from __future__ import annotations
 from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
-from ..model.cluster import Cluster, Workload, key_of
 from ..model.objects import GROUP, PERIPHERALS
 from ..model.ownership import RESERVATION_POLICY, RESERVED_FOR
+from ..model.snapshot import Snapshot, key_of
+from ..model.workloads import Workload
 from .kubectl import Kubectl, KubectlError, Object
 
 CLAIMS, TEMPLATES, CLASSES, SLICES = (
@@ -27,7 +28,7 @@ _NEEDED = ("pods", CLAIMS, TEMPLATES, CLASSES, PERIPHERALS)
 _OPTIONAL = ("deployments.apps", "statefulsets.apps", "daemonsets.apps", "nodes")
 
 
-def read(kubectl: Kubectl, namespace: str = "") -> Cluster:
+def read(kubectl: Kubectl, namespace: str = "") -> Snapshot:
     """Read the pods, workloads, claims and Bluetooth devices of the cluster for a diagnosis.
 
     Each kind is read from all namespaces or, if the user may not do that, only from `namespace`.
@@ -49,7 +50,7 @@ def read(kubectl: Kubectl, namespace: str = "") -> Cluster:
     specs = (item.get("spec") or {} for item in by_kind["Peripheral"].values())
     has_reservations = any(spec.get(RESERVED_FOR) for spec in specs)
     kinds = ("Deployment", "StatefulSet", "DaemonSet")
-    return Cluster(
+    return Snapshot(
         pods=by_kind["Pod"],
         workloads={Workload.of(item): item for kind in kinds for item in by_kind[kind].values()},
         claims=by_kind["ResourceClaim"],
@@ -120,8 +121,8 @@ def _items(kubectl: Kubectl, namespace: str, *arguments: str) -> list[Object]:
         return kubectl.items(*arguments, f"--namespace={namespace}")
 
 
-def read_if_used(kubectl: Kubectl) -> Cluster:
-    """Read the cluster's pods, workloads and claims if possible, or return an empty Cluster.
+def read_if_used(kubectl: Kubectl) -> Snapshot:
+    """Read the cluster's pods, workloads and claims if possible, or return an empty Snapshot.
 
     This is for commands that also work without these objects, such as `list` and `rename`. The
     result is empty if kubectl fails, for example because the user may not read them. It is also
@@ -130,10 +131,10 @@ def read_if_used(kubectl: Kubectl) -> Cluster:
     try:
         names = ("get", f"{CLAIMS},{TEMPLATES}", "--all-namespaces", "--output=name")
         if not kubectl.run(*names).strip():
-            return Cluster()
+            return Snapshot()
     except KubectlError:
         pass  # the user may still be allowed to read one namespace
     try:
         return read(kubectl, kubectl.namespace)
     except KubectlError:
-        return Cluster()
+        return Snapshot()

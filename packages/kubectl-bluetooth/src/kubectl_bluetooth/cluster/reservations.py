@@ -5,13 +5,14 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Sequence
 
-from ..model.cluster import Cluster, Workload
 from ..model.forecast.handover import missing_reservations
 from ..model.forecast.turn import Reserve
 from ..model.objects import PERIPHERALS
 from ..model.ownership import RESERVED_FOR, reservation_command
 from ..model.programs import allocated_to, program_of
+from ..model.snapshot import Snapshot
 from ..model.text import readable
+from ..model.workloads import Workload
 from ..problem import UNFINISHED, Problem
 from ..terminal import Terminal
 from . import read_cluster
@@ -55,7 +56,7 @@ def write(kubectl: Kubectl, step: Reserve) -> None:
 def correct(
     kubectl: Kubectl,
     terminal: Terminal,
-    before: Cluster,
+    before: Snapshot,
     workload: Workload,
     planned: Sequence[Reserve],
 ) -> None:

@@ -6,7 +6,6 @@ import json
 import time
 from collections.abc import Callable, Sequence
 
-from ..model.cluster import Cluster, Workload, annotations_of
 from ..model.forecast.turn import (
     Move,
     Reserve,
@@ -21,8 +20,10 @@ from ..model.forecast.turn import (
 )
 from ..model.managers import owner_of
 from ..model.programs import REPLICAS
+from ..model.snapshot import Snapshot, annotations_of
 from ..model.text import readable
 from ..model.volumes import volume_loss
+from ..model.workloads import Workload
 from ..problem import UNFINISHED, Problem
 from ..terminal import Terminal
 from . import read_cluster, reservations, rollout
@@ -32,7 +33,7 @@ from .kubectl import Kubectl, KubectlError, Object
 _STOP_TIMEOUT = 120  # seconds
 
 
-def data_loss(now: Cluster, moves: Sequence[Move]) -> str:
+def data_loss(now: Snapshot, moves: Sequence[Move]) -> str:
     """Return why the steps would delete volumes, and the remedy; empty if they would not.
 
     No option and no answer overrides this.
@@ -41,7 +42,7 @@ def data_loss(now: Cluster, moves: Sequence[Move]) -> str:
     return f"{loss.text}\n    {loss.command}" if loss else ""
 
 
-def objection(kubectl: Kubectl, now: Cluster, turn: Turn) -> str:
+def objection(kubectl: Kubectl, now: Snapshot, turn: Turn) -> str:
     """Return why the steps would not give the workload its controllers, or an empty string.
 
     A waiting workload that cannot be stopped would take them, or an owner or an autoscaler would
@@ -62,7 +63,7 @@ def objection(kubectl: Kubectl, now: Cluster, turn: Turn) -> str:
     return ""
 
 
-def try_rights(kubectl: Kubectl, now: Cluster, turn: Turn) -> None:
+def try_rights(kubectl: Kubectl, now: Snapshot, turn: Turn) -> None:
     """Raise KubectlError unless the user may carry out all steps.
 
     Otherwise one program could be stopped although the other cannot be started.
@@ -73,7 +74,7 @@ def try_rights(kubectl: Kubectl, now: Cluster, turn: Turn) -> None:
         _patch(kubectl, turn.workload, {}, "--dry-run=server")
 
 
-def why_not(kubectl: Kubectl, now: Cluster, turn: Turn) -> str:
+def why_not(kubectl: Kubectl, now: Snapshot, turn: Turn) -> str:
     """Return the `data_loss`, the `objection` or a right that the user lacks; empty if none."""
     if loss := data_loss(now, turn.moves):
         return loss
@@ -96,7 +97,7 @@ def also_stopped(*turns: Turn) -> str:
 
 
 def run(
-    kubectl: Kubectl, terminal: Terminal, now: Cluster, moves: Sequence[Move], timeout: int = 0
+    kubectl: Kubectl, terminal: Terminal, now: Snapshot, moves: Sequence[Move], timeout: int = 0
 ) -> Callable[[Object], bool]:
     """Carry out the steps, and return the function that tells new pods from the replaced pods.
 
@@ -125,7 +126,7 @@ def run(
 
 
 def _remember(
-    kubectl: Kubectl, terminal: Terminal, now: Cluster, workload: Workload, replicas: int
+    kubectl: Kubectl, terminal: Terminal, now: Snapshot, workload: Workload, replicas: int
 ) -> None:
     """Record on a workload how many replicas its next start has to get, unless that is one."""
     value = str(replicas) if replicas > 1 else None

@@ -8,7 +8,6 @@ from dataclasses import dataclass, replace
 from ..cluster import read_cluster, reservations, rollout, turns
 from ..cluster.kubectl import Kubectl, KubectlError, Object
 from ..cluster.workload_lookup import workload_and_devices
-from ..model.cluster import Cluster, Workload
 from ..model.finding import Finding
 from ..model.forecast import handover
 from ..model.forecast.missing_names import advice_without_missing
@@ -16,7 +15,9 @@ from ..model.forecast.placement import command_to_keep
 from ..model.forecast.turn import Reserve, Restart, Start, Turn, notes, to_go_back, to_play
 from ..model.players import vacancies
 from ..model.programs import allocated_to, our_claims, program_of
+from ..model.snapshot import Snapshot
 from ..model.text import readable
+from ..model.workloads import Workload
 from ..problem import OK, UNFINISHED, USAGE, Problem
 from ..terminal import Terminal, steps
 
@@ -78,7 +79,7 @@ def switch(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
 
 
 def _plan(
-    kubectl: Kubectl, terminal: Terminal, now: Cluster, workload: Workload, *, force: bool
+    kubectl: Kubectl, terminal: Terminal, now: Snapshot, workload: Workload, *, force: bool
 ) -> Turn:
     """Return the steps that let a workload play, or raise an error if they would not help it."""
     program = program_of(now, workload)
@@ -100,7 +101,7 @@ def _plan(
     return turn
 
 
-def _vacancy(now: Cluster, turn: Turn) -> Finding | None:
+def _vacancy(now: Snapshot, turn: Turn) -> Finding | None:
     """Return what helps if the workload keeps its pod, and its player 1 is off."""
     if any(isinstance(move, Start | Restart) for move in turn.moves):
         return None
@@ -109,7 +110,7 @@ def _vacancy(now: Cluster, turn: Turn) -> Finding | None:
     return next((vacancy.finding for vacancy in found), None)
 
 
-def _reservations(now: Cluster, turn: Turn) -> list[Reserve]:
+def _reservations(now: Snapshot, turn: Turn) -> list[Reserve]:
     """Return the steps that reserve the keyboards which a workload is going to have.
 
     A workload with a claim of the user's own only takes over reservations that exist already.

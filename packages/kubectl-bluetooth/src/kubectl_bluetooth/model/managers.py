@@ -9,8 +9,8 @@ from __future__ import annotations
 import json
 from typing import Literal, NamedTuple
 
-from .cluster import annotations_of
 from .objects import Object
+from .snapshot import annotations_of
 
 _HELM_RELEASE = "meta.helm.sh/release-name"
 # The prefixes of the labels and annotations with which Argo CD, Flux, and Fleet or the manifests

@@ -11,11 +11,11 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from .cluster import (
-    CONTAINER_ANNOTATION,
-    Cluster,
+from .objects import GROUP, Object
+from .pod_containers import containers_of, in_their_lists, running_containers
+from .snapshot import (
     Controller,
-    Workload,
+    Snapshot,
     annotations_of,
     claims_of,
     devices_of,
@@ -24,9 +24,7 @@ from .cluster import (
     requests,
     results,
 )
-from .objects import GROUP, Object
-from .pod_containers import containers_of, in_their_lists, running_containers
-from .workloads import CLAIM_ANNOTATION, LABEL, OWN_CLAIM
+from .workloads import CLAIM_ANNOTATION, CONTAINER_ANNOTATION, LABEL, OWN_CLAIM, Workload
 
 DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"
 # An annotation on each template that `use` creates. The template with the highest revision is the
@@ -149,7 +147,7 @@ class Program:
         return name if any(found["name"] == name for found in containers_of(self.item)) else ""
 
 
-def programs(cluster: Cluster) -> list[Program]:
+def programs(cluster: Snapshot) -> list[Program]:
     """Group a cluster's pods and claim templates by workload, and return one Program for each.
 
     Workloads that use no controller are included. Pods that have ended or are being deleted are
@@ -177,7 +175,7 @@ def programs(cluster: Cluster) -> list[Program]:
     ]
 
 
-def program_of(cluster: Cluster, workload: Workload) -> Program:
+def program_of(cluster: Snapshot, workload: Workload) -> Program:
     """Collect the Kubernetes object, the pods and the claim templates of one workload.
 
     The result contains none of these if the workload and its pods were deleted.
@@ -231,7 +229,7 @@ def _with_annotated_claim(pod: Object) -> Object:
     return {**spec, **in_their_lists(spec, containers), "resourceClaims": [*entries, entry]}
 
 
-def our_claims(cluster: Cluster, pod: Object) -> Iterator[PodClaim]:
+def our_claims(cluster: Snapshot, pod: Object) -> Iterator[PodClaim]:
     """Yield the claims of a pod that ask for devices of this driver."""
     for entry, key in claims_of(pod):
         claim = cluster.claims.get(key)
@@ -247,7 +245,7 @@ def our_claims(cluster: Cluster, pod: Object) -> Iterator[PodClaim]:
             yield PodClaim(entry, devices_of(source), claim)
 
 
-def allocated_to(cluster: Cluster, program: Program) -> list[Controller]:
+def allocated_to(cluster: Snapshot, program: Program) -> list[Controller]:
     """Return the Bluetooth devices that the scheduler has allocated to the pods of a workload.
 
     If `cluster` lacks pods and claims, as in the web page, the pod names in the status of the
@@ -277,7 +275,7 @@ def containers_with(pod: Object, claim: str) -> list[Object]:
     ]
 
 
-def class_specs(cluster: Cluster, devices: Object) -> list[Object]:
+def class_specs(cluster: Snapshot, devices: Object) -> list[Object]:
     """Return the specs of the DeviceClasses that the `devices` field of a claim names."""
     names = (
         option["deviceClassName"] for request in requests(devices) for option in options(request)
@@ -285,7 +283,7 @@ def class_specs(cluster: Cluster, devices: Object) -> list[Object]:
     return [cluster.classes.get(name, {}).get("spec", {}) for name in dict.fromkeys(names)]
 
 
-def has_discovery(cluster: Cluster, devices: Object, word: str) -> bool:
+def has_discovery(cluster: Snapshot, devices: Object, word: str) -> bool:
     """Return whether the parameter `discovery` of a claim or of its DeviceClasses lists a word.
 
     `devices` is the `devices` field of the claim.
@@ -295,7 +293,7 @@ def has_discovery(cluster: Cluster, devices: Object, word: str) -> bool:
     return any(word in json.dumps(block.get("parameters", {}).get("discovery")) for block in blocks)
 
 
-def is_for_media_bus(cluster: Cluster, claim: PodClaim) -> bool:
+def is_for_media_bus(cluster: Snapshot, claim: PodClaim) -> bool:
     """Return whether a claim is for Bluetooth audio, through the media bus of a radio.
 
     Unlike a claim for a controller, such a claim provides no device files.

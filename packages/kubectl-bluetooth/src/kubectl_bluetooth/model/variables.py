@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from .cluster import annotations_of
 from .objects import GROUP, Object
 from .pod_containers import containers_of
+from .snapshot import annotations_of
 
 
 class Variable(NamedTuple):

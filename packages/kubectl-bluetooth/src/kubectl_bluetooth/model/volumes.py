@@ -9,20 +9,21 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from .cluster import Cluster, Workload
 from .finding import Finding
+from .snapshot import Snapshot
+from .workloads import Workload
 
 _POLICY = "persistentVolumeClaimRetentionPolicy"
 _RETAIN = f"""--patch='{{"spec":{{"{_POLICY}":{{"whenScaled":"Retain"}}}}}}'"""
 
 
-def loses_volumes(cluster: Cluster, workload: Workload) -> bool:
+def loses_volumes(cluster: Snapshot, workload: Workload) -> bool:
     """Return whether scaling a workload down would delete PersistentVolumeClaims."""
     spec = cluster.workloads.get(workload, {}).get("spec", {})
     return bool(spec.get("replicas")) and spec.get(_POLICY, {}).get("whenScaled") == "Delete"
 
 
-def volume_loss(cluster: Cluster, scaled_down: Iterable[Workload]) -> Finding | None:
+def volume_loss(cluster: Snapshot, scaled_down: Iterable[Workload]) -> Finding | None:
     """Return a problem and its remedy if one of these workloads must not be scaled down."""
     for workload in scaled_down:
         if loses_volumes(cluster, workload):

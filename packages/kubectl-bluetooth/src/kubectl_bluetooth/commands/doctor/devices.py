@@ -4,14 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from ...model.cluster import Cluster, Workload
 from ...model.diagnosis.checks import about
 from ...model.diagnosis.mount_collisions import reads_input_of_node
 from ...model.finding import Finding
 from ...model.objects import Peripheral
 from ...model.players import vacancies
 from ...model.programs import our_claims, programs
+from ...model.snapshot import Snapshot
 from ...model.verdict import verdict
+from ...model.workloads import Workload
 
 
 def findings(peripherals: Sequence[Peripheral], served: Collection[str] | None) -> list[Finding]:
@@ -56,7 +57,7 @@ def _command(known: Peripheral) -> str:
     return f"kubectl bluetooth use deployment/NAME {selection}{place}"
 
 
-def without_claim(cluster: Cluster) -> Iterator[Finding]:
+def without_claim(cluster: Snapshot) -> Iterator[Finding]:
     """Yield a warning for each workload that waits in vain for a controller in /dev/input.
 
     The relay takes the input of every paired controller that is not shared with the node. So a

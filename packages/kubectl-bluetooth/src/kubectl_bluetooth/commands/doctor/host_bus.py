@@ -7,13 +7,13 @@ import re
 from collections.abc import Iterator, Sequence
 
 from ...cluster.kubectl import Object
-from ...model.cluster import Cluster
 from ...model.diagnosis.checks import about
 from ...model.diagnosis.mount_collisions import mounts_from_node
 from ...model.finding import Finding
 from ...model.objects import GROUP
 from ...model.pod_containers import running_containers
 from ...model.programs import programs
+from ...model.snapshot import Snapshot
 
 _BUS = "/run/dbus"
 # Many pods mount the bus for systemd or for Avahi. The manual of Home Assistant asks for this mount
@@ -21,7 +21,7 @@ _BUS = "/run/dbus"
 _USES_BLUETOOTH = re.compile(r"home-?assistant|theengs|bluez|bluetooth|\bble(\b|2)", re.IGNORECASE)
 
 
-def findings(cluster: Cluster, operators: Sequence[Object]) -> Iterator[Finding]:
+def findings(cluster: Snapshot, operators: Sequence[Object]) -> Iterator[Finding]:
     """Yield a warning for each such workload. `operators` are the running pods of the operator."""
     private = {
         pod["spec"]["nodeName"]

@@ -8,7 +8,6 @@ from collections.abc import Callable, Iterator
 from ...cluster.kubectl import Object
 from ...model.claims import tolerations
 from ...model.claims.selection import Selection
-from ...model.cluster import Cluster, devices_of, results
 from ...model.diagnosis import privilege
 from ...model.diagnosis.checks import about, collisions_in, diagnose, how_to_remove, use_again
 from ...model.finding import Finding
@@ -27,12 +26,13 @@ from ...model.programs import (
     our_claims,
     programs,
 )
+from ...model.snapshot import Snapshot, devices_of, results
 from .devices import without_claim
 
 _EVICTED = "Such a claim has no tolerations, so its pod is deleted when the controller sleeps."
 
 
-def findings(cluster: Cluster) -> list[Finding]:
+def findings(cluster: Snapshot) -> list[Finding]:
     """Return the diagnosis of each workload that uses controllers, and warnings about risky setups.
 
     The warnings are about workloads and DeviceClasses that work now, but can fail later or grant
@@ -59,7 +59,7 @@ def _of_class(item: Object) -> Iterator[Finding]:
         yield Finding("warning", text, f"kubectl patch deviceclass {name} --patch='{removal}'")
 
 
-def _warnings(cluster: Cluster, program: Program) -> Iterator[Finding]:
+def _warnings(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     """Yield warnings about the risky settings of a workload that uses controllers.
 
     These are a controller that is requested in `resources.limits`, a rolling update, a mount that
@@ -101,7 +101,7 @@ def _warnings(cluster: Cluster, program: Program) -> Iterator[Finding]:
 
 
 def without_tolerations(
-    cluster: Cluster, has_taints: Callable[[str], bool | None]
+    cluster: Snapshot, has_taints: Callable[[str], bool | None]
 ) -> Iterator[Finding]:
     """Yield a problem for each workload of `use` whose pod is deleted when its controller sleeps.
 
@@ -124,7 +124,7 @@ def without_tolerations(
         yield about(program.workload, Finding("problem", text, use_again(program)))
 
 
-def _about_rivals(cluster: Cluster, program: Program) -> Iterator[Finding]:
+def _about_rivals(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     """Yield a warning if a waiting workload would take the controllers at the next restart."""
     if not program.replicas or not allocated_to(cluster, program):
         return
@@ -138,7 +138,7 @@ def _about_rivals(cluster: Cluster, program: Program) -> Iterator[Finding]:
         yield Finding("warning", " ".join(sentences), program.workload.switch)
 
 
-def _without_joydev(cluster: Cluster, program: Program) -> Iterator[Finding]:
+def _without_joydev(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     """Yield a warning if `use` has given a workload a gamepad, but not its file /dev/input/jsN.
 
     A stored template for the preset kiosk can lack it, as does that for a device of unknown kind.

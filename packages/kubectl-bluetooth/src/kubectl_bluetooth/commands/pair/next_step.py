@@ -11,7 +11,6 @@ from ...cluster.kubectl import Kubectl, KubectlError
 from ...cluster.lookup import find
 from ...model.claims import selection_change
 from ...model.claims.selection import Selection
-from ...model.cluster import Cluster, Controller
 from ...model.finding import Finding
 from ...model.forecast.forecast import Forecast, forecast
 from ...model.forecast.shortage import wants
@@ -19,6 +18,7 @@ from ...model.forecast.turn import Turn, advice, notes, to_restart
 from ...model.objects import Peripheral
 from ...model.ownership import about_node_keyboard
 from ...model.programs import Program, allocated_to, program_of, programs
+from ...model.snapshot import Controller, Snapshot
 from ...model.text import readable
 from ...problem import OK, UNFINISHED, Problem
 from ...terminal import Terminal
@@ -94,7 +94,7 @@ def suggest_next_step(
     return OK
 
 
-def _with_room_for(cluster: Cluster, paired: Peripheral) -> list[Forecast]:
+def _with_room_for(cluster: Snapshot, paired: Peripheral) -> list[Forecast]:
     """Forecast the running workloads that a restart would give a new device, once it is on."""
     cluster = cluster.with_connected(paired.name)
     running = (
@@ -105,7 +105,7 @@ def _with_room_for(cluster: Cluster, paired: Peripheral) -> list[Forecast]:
     return [found for found in running if found.is_helped_by_restart(paired.name)]
 
 
-def _agrees(kubectl: Kubectl, terminal: Terminal, now: Cluster, turn: Turn) -> bool:
+def _agrees(kubectl: Kubectl, terminal: Terminal, now: Snapshot, turn: Turn) -> bool:
     """Ask whether to restart a workload, unless the restart would fail or lose its controllers."""
     if reason := turns.why_not(kubectl, now, turn):
         terminal.say(f"{turn.workload} has room for it, but is not restarted: {reason}")
@@ -134,7 +134,7 @@ def commands_for(paired: Peripheral, namespace: str) -> tuple[list[str], list[st
 def _suggest_use(
     kubectl: Kubectl,
     terminal: Terminal,
-    cluster: Cluster,
+    cluster: Snapshot,
     paired: Peripheral,
     controller: Controller | None,
 ) -> None:
@@ -162,13 +162,13 @@ def _suggest_use(
         terminal.say(line)
 
 
-def _obstacle_to(cluster: Cluster, program: Program) -> Finding | None:
+def _obstacle_to(cluster: Snapshot, program: Program) -> Finding | None:
     """Return why the next pod of a workload could not start even if all controllers were on."""
     return forecast(cluster.switched_on, program).obstacle
 
 
 def _restart(
-    kubectl: Kubectl, terminal: Terminal, now: Cluster, turn: Turn, paired: Peripheral
+    kubectl: Kubectl, terminal: Terminal, now: Snapshot, turn: Turn, paired: Peripheral
 ) -> int:
     """Restart a workload, and check that it has taken the new device. Return the exit status."""
     workload = turn.workload

@@ -12,13 +12,14 @@ from dataclasses import replace
 
 from ...cluster import read_cluster, rollout, turns
 from ...cluster.kubectl import Kubectl, KubectlError, Object
-from ...model.cluster import Cluster, Workload, key_of
 from ...model.forecast.forecast import Forecast, forecast
 from ...model.forecast.missing_names import advice_without_missing
 from ...model.forecast.turn import advice, to_restart, to_stop_rivals
 from ...model.objects import Peripheral
 from ...model.programs import Program, allocated_to, our_claims, programs
+from ...model.snapshot import Snapshot, key_of
 from ...model.text import readable
+from ...model.workloads import Workload
 from ...problem import Problem
 from ...terminal import Terminal
 
@@ -35,7 +36,7 @@ class Restarts:
     """
 
     def __init__(
-        self, kubectl: Kubectl, terminal: Terminal, now: Cluster, device: Peripheral
+        self, kubectl: Kubectl, terminal: Terminal, now: Snapshot, device: Peripheral
     ) -> None:
         self._kubectl = kubectl
         self._terminal = terminal
@@ -137,7 +138,7 @@ class Restarts:
         end = time.monotonic() + _PUBLISHED_WITHIN
         while time.monotonic() < end:
             slices = self._kubectl.items(*read_cluster.OUR_SLICES)
-            cluster = Cluster(slices={key_of(item): item for item in slices})
+            cluster = Snapshot(slices={key_of(item): item for item in slices})
             controller = cluster.controller(self._device.name)
             if controller is None or "unavailable" in controller.attributes:
                 return

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from ...cluster.kubectl import Object
-from ...model.cluster import CONTAINER_ANNOTATION, Workload, annotations_of
 from ...model.diagnosis.input_reader import guess_reader
 from ...model.pod_containers import containers_of
 from ...model.programs import DEFAULT_CONTAINER
-from ...model.workloads import OWN_CLAIM
+from ...model.snapshot import annotations_of
+from ...model.workloads import CONTAINER_ANNOTATION, OWN_CLAIM, Workload
 from ...problem import USAGE, Problem
 
 

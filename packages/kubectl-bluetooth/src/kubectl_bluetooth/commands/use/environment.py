@@ -6,8 +6,8 @@ import copy
 from collections.abc import Iterator, Mapping
 
 from ...cluster.kubectl import Kubectl, KubectlError, Object
-from ...model.cluster import annotations_of
 from ...model.pod_containers import containers_of, in_their_lists
+from ...model.snapshot import annotations_of
 from ...model.variables import PROTON, SDL, Variable
 from . import workload_patch
 

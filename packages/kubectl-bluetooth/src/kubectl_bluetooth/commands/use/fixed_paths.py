@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 from ...cluster.kubectl import Object
 from ...model.claims.selection import JS0
-from ...model.cluster import devices_of, options, requests
 from ...model.diagnosis.input_reader import is_privileged
+from ...model.snapshot import devices_of, options, requests
 from ...problem import UNFINISHED, USAGE, Problem
 
 _BY_REQUEST = "/dev/input/by-request"

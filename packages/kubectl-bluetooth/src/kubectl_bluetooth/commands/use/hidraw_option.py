@@ -7,10 +7,10 @@ from collections.abc import Iterator
 from ...cluster.kubectl import Object
 from ...model.claims.hidraw_parameters import HIDRAW, WARNINGS, WHICH_DEVICES
 from ...model.claims.selection import Selection
-from ...model.cluster import Cluster, devices_of
 from ...model.forecast.shortage import can_get
 from ...model.objects import GROUP
 from ...model.programs import class_specs
+from ...model.snapshot import Snapshot, devices_of
 from ...problem import USAGE, Problem
 
 _CONTRADICTIONS = {
@@ -35,7 +35,7 @@ def refuse_without_effect(template: Object, preset: str) -> None:
         raise Problem(_CONTRADICTIONS.get(preset, _NO_GAMEPAD), USAGE)
 
 
-def notes(now: Cluster, template: Object) -> Iterator[str]:
+def notes(now: Snapshot, template: Object) -> Iterator[str]:
     """Yield what a user should know about the hidraw device, if a claim template asks for it."""
     if not Selection.of(template).hidraw:
         return

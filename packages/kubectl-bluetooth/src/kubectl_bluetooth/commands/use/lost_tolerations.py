@@ -8,12 +8,12 @@ from ...cluster.kubectl import Kubectl, Object
 from ...cluster.read_cluster import TEMPLATES
 from ...cluster.taints import has_taints
 from ...model.claims import tolerations
-from ...model.cluster import Cluster, key_of
 from ...model.programs import Program
+from ...model.snapshot import Snapshot, key_of
 from ...terminal.steps import Step
 
 
-def renewal(kubectl: Kubectl, now: Cluster, wanted: Object) -> Iterator[Step]:
+def renewal(kubectl: Kubectl, now: Snapshot, wanted: Object) -> Iterator[Step]:
     """Yield the step that creates a template again, if it was stored without its tolerations."""
     stored = now.templates.get(key_of(wanted))
     metadata = wanted["metadata"]
@@ -30,7 +30,7 @@ def renewal(kubectl: Kubectl, now: Cluster, wanted: Object) -> Iterator[Step]:
         yield f"Create the ResourceClaimTemplate {name} again, with its lost tolerations", renew
 
 
-def needs_restart(kubectl: Kubectl, now: Cluster, program: Program) -> bool:
+def needs_restart(kubectl: Kubectl, now: Snapshot, program: Program) -> bool:
     """Return whether a pod of a workload would be deleted when its controller sleeps."""
     if tolerations.are_allocated(now, program):
         return False

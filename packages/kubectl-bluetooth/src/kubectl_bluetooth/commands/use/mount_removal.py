@@ -13,14 +13,15 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from ...cluster.kubectl import Object
-from ...model.cluster import Controller, Workload, annotations_of
 from ...model.diagnosis import mount_collisions
 from ...model.diagnosis.input_reader import is_privileged
 from ...model.diagnosis.mount_collisions import Collision
 from ...model.managers import source_of
 from ...model.objects import GROUP
 from ...model.pod_containers import containers_of, in_their_lists, running_containers
+from ...model.snapshot import Controller, annotations_of
 from ...model.text import readable
+from ...model.workloads import Workload
 from ...problem import UNFINISHED, Problem
 
 # The annotation that records the removed mounts, as a JSON list with one `_Removed` for each mount.

@@ -6,12 +6,12 @@ from collections.abc import Iterator
 
 from ...cluster.kubectl import Object
 from ...model.claims.selection import SWITCHED_ON
-from ...model.cluster import Cluster, devices_of
 from ...model.forecast.shortage import can_get
 from ...model.objects import address_of
+from ...model.snapshot import Snapshot, devices_of
 
 
-def notes(now: Cluster, template: Object) -> Iterator[str]:
+def notes(now: Snapshot, template: Object) -> Iterator[str]:
     """Yield what a user should know if a claim template lets the players change."""
     devices = devices_of(template)
     orders = (block["opaque"]["parameters"].get("order") for block in devices["config"])

@@ -9,13 +9,13 @@ from ...cluster import turns
 from ...cluster.kubectl import Kubectl, Object
 from ...cluster.taints import has_taints
 from ...model.claims import single_claim
-from ...model.cluster import Cluster, devices_of
 from ...model.diagnosis.waiting import in_use
 from ...model.finding import Finding
 from ...model.forecast.forecast import Forecast
 from ...model.forecast.handover import forecast_with_handover
 from ...model.forecast.turn import Move, Stop, notes_on_tools, stopped_by, to_play, to_stop_rivals
 from ...model.programs import Program
+from ...model.snapshot import Snapshot, devices_of
 from ...model.text import readable
 from ...model.volumes import volume_loss
 from ...problem import UNFINISHED, Problem
@@ -29,7 +29,7 @@ _NO_TAINTS = (
 )
 
 
-def forecast_with(now: Cluster, program: Program, template: Object) -> Forecast:
+def forecast_with(now: Snapshot, program: Program, template: Object) -> Forecast:
     """Forecast the next start of a workload with a claim from `template`."""
     classes = {single_claim.DEVICE_CLASS: single_claim.device_class(), **now.classes}
     return forecast_with_handover(replace(now, classes=classes), program, devices_of(template))
@@ -38,7 +38,7 @@ def forecast_with(now: Cluster, program: Program, template: Object) -> Forecast:
 def check(
     kubectl: Kubectl,
     terminal: Terminal,
-    now: Cluster,
+    now: Snapshot,
     found: Forecast,
     *,
     restarts: bool,
@@ -70,7 +70,7 @@ def check(
 
 
 def _takes_turns(
-    kubectl: Kubectl, terminal: Terminal, now: Cluster, found: Forecast, *, may_ask: bool
+    kubectl: Kubectl, terminal: Terminal, now: Snapshot, found: Forecast, *, may_ask: bool
 ) -> bool:
     """Return whether a workload is to take turns with the workloads that have its controllers.
 
@@ -107,7 +107,7 @@ def _takes_turns(
 
 
 def _stopping_rivals(
-    kubectl: Kubectl, terminal: Terminal, now: Cluster, found: Forecast, *, may_ask: bool
+    kubectl: Kubectl, terminal: Terminal, now: Snapshot, found: Forecast, *, may_ask: bool
 ) -> Sequence[Move]:
     """Return the steps that stop the waiting workloads if the user agrees, or raise Problem."""
     turn = to_stop_rivals(now, found)

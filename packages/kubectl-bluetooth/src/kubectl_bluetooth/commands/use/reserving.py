@@ -7,17 +7,17 @@ from functools import partial
 
 from ...cluster import reservations
 from ...cluster.kubectl import Kubectl, Object
-from ...model.cluster import Cluster, Controller
 from ...model.forecast import handover
 from ...model.forecast.forecast import Forecast
 from ...model.forecast.turn import Reserve
 from ...model.programs import Program
+from ...model.snapshot import Controller, Snapshot
 from ...model.text import readable
 from ...terminal import Terminal
 from ...terminal.steps import Step
 
 
-def plan(now: Cluster, found: Forecast, *, restarts: bool) -> list[Reserve]:
+def plan(now: Snapshot, found: Forecast, *, restarts: bool) -> list[Reserve]:
     """Return the reservations for the keyboards that a workload is going to have."""
     namespace = found.program.workload.namespace
     return handover.reservations(now, namespace, _expected(found, restarts=restarts))
@@ -40,7 +40,7 @@ def steps_for(kubectl: Kubectl, terminal: Terminal, planned: Sequence[Reserve]) 
 
 
 def steps_to_release(
-    kubectl: Kubectl, terminal: Terminal, now: Cluster, program: Program, instead: Object
+    kubectl: Kubectl, terminal: Terminal, now: Snapshot, program: Program, instead: Object
 ) -> list[Step]:
     """Return the steps that free the keyboards which the claim `instead` does not ask for."""
     planned = []

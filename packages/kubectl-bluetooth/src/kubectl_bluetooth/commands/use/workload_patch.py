@@ -9,9 +9,9 @@ from functools import reduce
 
 from ...cluster.kubectl import Object
 from ...model.claims.template import is_made_for
-from ...model.cluster import CONTAINER_ANNOTATION, Workload, annotations_of
 from ...model.pod_containers import FIELDS, containers_of, in_their_lists
-from ...model.workloads import BEFORE, CLAIM_ANNOTATION, OWN_CLAIM
+from ...model.snapshot import annotations_of
+from ...model.workloads import BEFORE, CLAIM_ANNOTATION, CONTAINER_ANNOTATION, OWN_CLAIM, Workload
 from ...problem import USAGE, Problem
 from .container_choice import claim_names, claims_of_container
 

@@ -8,9 +8,10 @@ from __future__ import annotations
 import shlex
 from dataclasses import dataclass
 
-from ..cluster import Workload, devices_of, options, requests
 from ..objects import GROUP, Object, parse_address
 from ..ownership import RESERVED_FOR
+from ..snapshot import devices_of, options, requests
+from ..workloads import Workload
 from .selector_mismatch import AVAILABLE, compared_with
 
 DEVICE_CLASS = "bluetooth-input"

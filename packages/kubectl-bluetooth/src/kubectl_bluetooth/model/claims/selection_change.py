@@ -9,15 +9,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from ..cluster import Cluster
 from ..objects import address_of
 from ..programs import Program, allocated_to
+from ..snapshot import Snapshot
 from .selection import Selection
 from .selector_mismatch import REMOTE, fits
 
 
 def comparison(
-    now: Cluster, program: Program, before: Selection, after: Selection
+    now: Snapshot, program: Program, before: Selection, after: Selection
 ) -> Iterator[str]:
     """Yield lines for the user that say which controllers a workload gets before and after `use`.
 
@@ -41,7 +41,7 @@ def comparison(
 
 
 def combined(
-    now: Cluster, program: Program, before: Selection, after: Selection
+    now: Snapshot, program: Program, before: Selection, after: Selection
 ) -> Selection | None:
     """Merge a workload's earlier and new choice of controllers, so that it would get both.
 
@@ -75,7 +75,7 @@ def combined(
     )
 
 
-def _device(now: Cluster, text: str) -> str:
+def _device(now: Snapshot, text: str) -> str:
     """Return the name in the ResourceSlice of the device whose address or display name is `text`.
 
     If there is no such device, the result is `text` itself.

@@ -7,9 +7,9 @@ taints, such a pod is deleted whenever its controller sleeps.
 
 from __future__ import annotations
 
-from ..cluster import Cluster, devices_of, options, requests, results
 from ..objects import Object
 from ..programs import Program, our_claims
+from ..snapshot import Snapshot, devices_of, options, requests, results
 from ..workloads import OWN_CLAIM
 
 
@@ -19,7 +19,7 @@ def are_stored(template: Object) -> bool:
     return all(option.get("tolerations") for request in wanted for option in options(request))
 
 
-def are_allocated(cluster: Cluster, program: Program) -> bool:
+def are_allocated(cluster: Snapshot, program: Program) -> bool:
     """Return whether the claims that `use` has given to a workload's pods have tolerations."""
     claims = [
         claim.claim

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from difflib import SequenceMatcher
 
-from ..cluster import CONTAINER_ANNOTATION, Workload, annotations_of, claims_of
 from ..finding import Finding
 from ..objects import GROUP, Object
 from ..pod_containers import running_containers
-from ..workloads import CLAIM_ANNOTATION, OWN_CLAIM
+from ..snapshot import annotations_of, claims_of
+from ..workloads import CLAIM_ANNOTATION, CONTAINER_ANNOTATION, OWN_CLAIM, Workload
 
 
 def misplaced(item: Object) -> Iterator[Finding]:

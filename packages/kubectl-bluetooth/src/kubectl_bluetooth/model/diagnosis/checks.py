@@ -13,7 +13,6 @@ from difflib import get_close_matches
 from enum import Enum, auto
 
 from ..claims.selection import Selection
-from ..cluster import CONTAINER_ANNOTATION, Cluster, Controller, Workload, annotations_of, claims_of
 from ..finding import Finding, Status
 from ..forecast.forecast import Forecast, forecast, refusals
 from ..forecast.gains import Gain, losses
@@ -31,8 +30,9 @@ from ..programs import (
     is_for_media_bus,
     our_claims,
 )
+from ..snapshot import Controller, Snapshot, annotations_of, claims_of
 from ..text import readable
-from ..workloads import OWN_CLAIM
+from ..workloads import CONTAINER_ANNOTATION, OWN_CLAIM, Workload
 from . import mount_collisions, waiting
 from .annotation_mistakes import misplaced, mistakes
 from .containers import not_running
@@ -74,7 +74,7 @@ class Diagnosis:
         return self.step in (Stage.NEXT_START, Stage.BEST_CONTROLLERS, Stage.READER, None)
 
 
-def diagnose(cluster: Cluster, program: Program) -> Diagnosis | None:
+def diagnose(cluster: Snapshot, program: Program) -> Diagnosis | None:
     """Check whether a workload has received its controllers, and report the first failed check.
 
     The result is None for a workload that requests no controllers. If `cluster` lacks pods and
@@ -93,7 +93,7 @@ def about(workload: Workload, finding: Finding) -> Finding:
     return replace(finding, text=readable(f"{workload}: {finding.text}"))
 
 
-def collisions_in(cluster: Cluster, pod: Object) -> Iterator[tuple[PodClaim, list[Collision]]]:
+def collisions_in(cluster: Snapshot, pod: Object) -> Iterator[tuple[PodClaim, list[Collision]]]:
     """Yield the mounts of a pod that hide the device files or udev entries of its controllers.
 
     Each result is a claim, together with the colliding mounts of one container that uses it.
@@ -122,12 +122,12 @@ def use_again(program: Program, *more: str) -> str:
     return Selection.of(program.templates[0]).command(program.workload, *more)
 
 
-def _claims(cluster: Cluster, pods: Sequence[Object]) -> Iterator[tuple[Object, PodClaim]]:
+def _claims(cluster: Snapshot, pods: Sequence[Object]) -> Iterator[tuple[Object, PodClaim]]:
     """Yield a pair of pod and claim for each claim of these pods for this driver's devices."""
     return ((pod, claim) for pod in pods for claim in our_claims(cluster, pod))
 
 
-def _request(cluster: Cluster, program: Program) -> Iterator[Finding]:
+def _request(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     """Yield findings about mistakes in the way that a workload requests its controllers.
 
     An annotation that requests them can be wrong, the ResourceClaim of a pod can be missing, or
@@ -143,7 +143,7 @@ def _request(cluster: Cluster, program: Program) -> Iterator[Finding]:
                 yield from _without_claim(cluster, pod, entry)
 
 
-def _undone(cluster: Cluster, program: Program, item: Object) -> Iterator[Finding]:
+def _undone(cluster: Snapshot, program: Program, item: Object) -> Iterator[Finding]:
     """Yield a problem if a workload has lost the claim that `kubectl bluetooth use` added.
 
     A remaining ResourceClaimTemplate proves that the workload should still have the claim, because
@@ -171,7 +171,7 @@ def _undone(cluster: Cluster, program: Program, item: Object) -> Iterator[Findin
         yield Finding("problem", f"{text} {remedy}", use_again(program))
 
 
-def _without_claim(cluster: Cluster, pod: Object, entry: Object) -> Iterator[Finding]:
+def _without_claim(cluster: Snapshot, pod: Object, entry: Object) -> Iterator[Finding]:
     """Yield a finding for an entry of a pod's resourceClaims whose ResourceClaim does not exist.
 
     Without the claim, only names show whether the pod waits for this driver. So the entry is
@@ -196,7 +196,7 @@ def _without_claim(cluster: Cluster, pod: Object, entry: Object) -> Iterator[Fin
         yield Finding("problem", text + hint, f"kubectl get {kind.lower()}s -n {namespace}")
 
 
-def _match(cluster: Cluster, program: Program) -> Iterator[Finding]:
+def _match(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     """Yield findings if no controller matches a claim, or an allocated one is gone or unusable."""
     for _, claim in _claims(cluster, program.pods):
         if not claim.is_allocated and (finding := find_unmatched_request(cluster, claim.devices)):
@@ -214,7 +214,7 @@ def _match(cluster: Cluster, program: Program) -> Iterator[Finding]:
     yield from _unusable(cluster, program)
 
 
-def _unusable(cluster: Cluster, program: Program) -> Iterator[Finding]:
+def _unusable(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     """Yield findings if an allocated controller is gone or unusable, or if none can connect."""
     held = allocated_to(cluster, program)
     for gain in losses(cluster, held):
@@ -227,21 +227,21 @@ def _unusable(cluster: Cluster, program: Program) -> Iterator[Finding]:
         yield from filter(None, faults)
 
 
-def _fault_of(cluster: Cluster, controller: Controller) -> Finding | None:
+def _fault_of(cluster: Snapshot, controller: Controller) -> Finding | None:
     """Return why a controller delivers no input, even after a press of a button, or None."""
     # The web page shows a fault of the connection on the controller itself.
     of_link = None if cluster.is_partial else cluster.link_fault_of(controller)
     return cluster.fault_of(controller) or of_link
 
 
-def _by_restart(cluster: Cluster, found: Forecast, gain: Gain) -> Finding:
+def _by_restart(cluster: Snapshot, found: Forecast, gain: Gain) -> Finding:
     """Return a finding that gives a reason for a restart, and says how to restart safely."""
     if command := advice(cluster, found, is_for_sleep=gain.is_for_sleep):
         return Finding(gain.status, f"{gain.text}:", command)
     return Finding(gain.status, f"{gain.text}. Delete the pod, and create it again.")
 
 
-def _allocation(cluster: Cluster, program: Program) -> Iterator[Finding]:
+def _allocation(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     """Yield a finding for each claim for controllers that keeps a workload's pod from starting.
 
     Either the scheduler has not allocated the claim and placed the pod, or the kubelet could not
@@ -254,13 +254,13 @@ def _allocation(cluster: Cluster, program: Program) -> Iterator[Finding]:
             yield from filter(None, [waiting.refused(cluster, pod, claim)])
 
 
-def _creation(cluster: Cluster, program: Program) -> Iterator[Finding]:
+def _creation(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     """Yield a finding for each scheduled pod whose containers the kubelet has not created."""
     for pod, _ in _claims(cluster, program.pods):
         yield from filter(None, [waiting.stuck(cluster, pod)])
 
 
-def _container(cluster: Cluster, program: Program) -> Iterator[Finding]:
+def _container(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     """Yield a finding for each of a workload's claims for controllers that no container uses.
 
     The claim that `kubectl bluetooth use` or a pod's annotation adds is also reported if it has
@@ -277,7 +277,7 @@ def _container(cluster: Cluster, program: Program) -> Iterator[Finding]:
             yield from _sidecar(program, pod, named_after(program.workload, names), "problem")
 
 
-def _reader(cluster: Cluster, program: Program) -> Iterator[Finding]:
+def _reader(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     """Yield a warning if a mount or a usual name suggests another container for the claim.
 
     The workload may work all the same: a sidecar such as lircd can read devices of its own.
@@ -313,7 +313,7 @@ def _sidecar(
     yield Finding(status, f"{text} If {names[0]} is right, name it in this command:", command)
 
 
-def _device_files(cluster: Cluster, program: Program) -> Iterator[Finding]:
+def _device_files(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     """Yield findings if a workload's pods cannot open the device files of their controllers.
 
     A volume mount, such as /dev/input, can hide the files. Or the pod sets `hostUsers: false` while
@@ -364,7 +364,7 @@ def _is_for_user_namespace(claim: PodClaim) -> bool:
     return False in given or all(controller.is_media_bus for controller in claim.held)
 
 
-def _running(cluster: Cluster, program: Program) -> Iterator[Finding]:
+def _running(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     """Yield findings if a container that uses controllers is not running, or its pod is missing.
 
     If `cluster` lacks pods, as in the web page, the workload's status must show that its pods are
@@ -419,7 +419,7 @@ def _why_no_pod(item: Object) -> str:
     return next((str(failure.get("message", "")) for failure in failures), "")
 
 
-def _next_start(cluster: Cluster, program: Program) -> Iterator[Finding]:
+def _next_start(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     """Yield findings if a workload's next pod would not get the controllers that it uses now.
 
     Its claim or claim template was deleted, no paired device matches the claim, the forecast finds
@@ -448,7 +448,7 @@ def _next_start(cluster: Cluster, program: Program) -> Iterator[Finding]:
             yield Finding("warning", text, "kubectl bluetooth list")
 
 
-def _best_controllers(cluster: Cluster, program: Program) -> Iterator[Finding]:
+def _best_controllers(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     """Yield findings if one of the controllers has a fault, or a restart gets better ones."""
     held = allocated_to(cluster, program)
     if not held:
@@ -469,7 +469,7 @@ def _best_controllers(cluster: Cluster, program: Program) -> Iterator[Finding]:
                 yield Finding("warning", f"{text} A nodeSelector makes it run there.")
 
 
-def _success(cluster: Cluster, program: Program) -> Finding:
+def _success(cluster: Snapshot, program: Program) -> Finding:
     """Return the "ok" finding for a workload without problems, which lists its controllers.
 
     If the workload uses no controller, the finding says that it is stopped.
@@ -490,7 +490,7 @@ def _success(cluster: Cluster, program: Program) -> Finding:
     return Finding("ok", f"It has {listed}.{place}")
 
 
-_CHECKS: dict[Stage, Callable[[Cluster, Program], Iterator[Finding]]] = {
+_CHECKS: dict[Stage, Callable[[Snapshot, Program], Iterator[Finding]]] = {
     Stage.REQUEST: _request,
     Stage.MATCH: _match,
     Stage.ALLOCATION: _allocation,

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from ..cluster import describe_command
 from ..finding import Finding
 from ..objects import Object
+from ..snapshot import describe_command
 
 # The reasons with which the kubelet reports a container that it has not tried to start yet.
 _STARTING = ("", "ContainerCreating", "PodInitializing")

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ..cluster import Workload
 from ..objects import Object
 from ..pod_containers import running_containers
+from ..workloads import Workload
 from .mount_collisions import mounts_input, mounts_udev
 
 # What charts such as app-template call the container of the program itself.

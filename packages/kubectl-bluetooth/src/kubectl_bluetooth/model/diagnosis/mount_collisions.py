@@ -13,10 +13,10 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from ..cluster import Cluster
 from ..objects import Object
 from ..pod_containers import in_their_lists, running_containers
 from ..programs import PodClaim, has_discovery
+from ..snapshot import Snapshot
 
 LOSS = (
     "Without the node's /dev/input, the program loses USB keyboards, wired gamepads and infrared"
@@ -72,7 +72,7 @@ class Collision:
         )
 
 
-def has_udev_entries(cluster: Cluster, claim: PodClaim) -> bool:
+def has_udev_entries(cluster: Snapshot, claim: PodClaim) -> bool:
     """Return whether a claim adds entries for its devices to udev's database in a container."""
     return has_discovery(cluster, claim.devices, "udev")
 

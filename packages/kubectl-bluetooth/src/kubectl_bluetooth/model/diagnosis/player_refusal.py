@@ -11,11 +11,11 @@ from dataclasses import replace
 
 from ..claims.selection import SWITCHED_ON, Selection
 from ..claims.selection_change import combined
-from ..cluster import Cluster, devices_of, results
 from ..finding import Finding
 from ..objects import Object, Peripheral
 from ..players import in_game_of
 from ..programs import allocated_to, programs
+from ..snapshot import Snapshot, devices_of, results
 
 _DOCTOR = "kubectl bluetooth doctor"
 
@@ -50,7 +50,7 @@ def obstacle(known: Peripheral, number: int, peripherals: Sequence[Peripheral]) 
 
 
 def fixed_player(
-    cluster: Cluster, known: Peripheral, number: int, game: Sequence[Peripheral]
+    cluster: Snapshot, known: Peripheral, number: int, game: Sequence[Peripheral]
 ) -> Finding:
     """Return why a gamepad cannot take a number that its game has, and how a restart achieves it.
 

@@ -11,13 +11,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..cluster import Cluster
 from ..finding import Finding
 from ..forecast.shortage import can_get
 from ..managers import source_of
 from ..objects import Object
 from ..pod_containers import in_their_lists
 from ..programs import Program, has_discovery
+from ..snapshot import Snapshot
 from ..variables import SDL
 from .checks import use_again
 from .input_reader import is_privileged
@@ -26,7 +26,7 @@ from .mount_collisions import mounts_udev
 HIDAPI = SDL.name
 
 
-def needs_variable(cluster: Cluster, devices: Object, container: Object) -> bool:
+def needs_variable(cluster: Snapshot, devices: Object, container: Object) -> bool:
     """Return whether SDL in a container would prefer the real gamepads to the files of its claim.
 
     `devices` is the `devices` field of the claim. With `discovery: [hidraw]` the result is false,
@@ -41,7 +41,7 @@ def needs_variable(cluster: Cluster, devices: Object, container: Object) -> bool
 
 
 def warnings(
-    cluster: Cluster, program: Program, spec: Object, container: Object, devices: Object
+    cluster: Snapshot, program: Program, spec: Object, container: Object, devices: Object
 ) -> Iterator[Finding]:
     """Yield warnings about the privilege of a container with a claim, and about SDL's variable.
 
@@ -62,7 +62,7 @@ def warnings(
 
 
 def _about_sdl(
-    cluster: Cluster, program: Program, container: Object, devices: Object
+    cluster: Snapshot, program: Program, container: Object, devices: Object
 ) -> Iterator[Finding]:
     """Yield a warning if SDL opens the wrong devices, or if its variable is no longer needed."""
     name = container["name"]

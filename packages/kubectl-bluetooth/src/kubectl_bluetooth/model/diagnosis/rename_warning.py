@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from ..cluster import Cluster, as_attribute
 from ..forecast.shortage import wants
 from ..programs import Program, programs
+from ..snapshot import Snapshot, as_attribute
 from ..text import readable
 
 
-def broken_by_rename(cluster: Cluster, device: str, name: str) -> list[Program]:
+def broken_by_rename(cluster: Snapshot, device: str, name: str) -> list[Program]:
     """Return the workloads whose claims match a device now, but would not match it after a rename.
 
     `device` is the name of the Peripheral. `name` is its new alias or, if the alias is removed, the

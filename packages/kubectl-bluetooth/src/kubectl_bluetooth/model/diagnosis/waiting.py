@@ -11,13 +11,13 @@ import re
 from dataclasses import replace
 from datetime import datetime
 
-from ..cluster import Cluster, describe_command, options, requests
 from ..finding import Finding, Status
 from ..forecast import placement
 from ..forecast.forecast import Forecast, forecast
 from ..forecast.shortage import can_get, matching, shortage
 from ..objects import Condition, Object, address_of
 from ..programs import PodClaim, Program
+from ..snapshot import Snapshot, describe_command, options, requests
 from ..volumes import volume_loss
 
 PATIENCE = 60.0  # seconds
@@ -29,7 +29,7 @@ _PREEMPTION = re.compile(r"\s*(still not schedulable|no new claims to deallocate
 _STARTING = {None, "ContainerCreating", "PodInitializing"}
 
 
-def without_claim(cluster: Cluster, pod: Object) -> Finding:
+def without_claim(cluster: Snapshot, pod: Object) -> Finding:
     """Return a finding for a pod whose claim has not been generated from its template yet."""
     refusal = _last_warning(cluster, pod, "FailedResourceClaimCreation")
     if not refusal:
@@ -46,7 +46,7 @@ def without_claim(cluster: Cluster, pod: Object) -> Finding:
 
 
 def without_controllers(
-    cluster: Cluster, program: Program, claim: PodClaim, cause: Finding
+    cluster: Snapshot, program: Program, claim: PodClaim, cause: Finding
 ) -> Finding:
     """Return the finding for a pod that gets no controllers, for the reason `cause`.
 
@@ -69,7 +69,7 @@ def in_use(found: Forecast) -> str:
     )
 
 
-def _cause(cluster: Cluster, program: Program, claim: PodClaim) -> Finding | None:
+def _cause(cluster: Snapshot, program: Program, claim: PodClaim) -> Finding | None:
     """Return why a claim of a waiting pod is not allocated, or None if no cause is known."""
     found = forecast(cluster, program)
     if found.obstacle is not None:
@@ -87,7 +87,7 @@ def _cause(cluster: Cluster, program: Program, claim: PodClaim) -> Finding | Non
     return Finding("problem", text, " && ".join(stops))
 
 
-def unscheduled(cluster: Cluster, program: Program, pod: Object, claim: PodClaim) -> Finding:
+def unscheduled(cluster: Snapshot, program: Program, pod: Object, claim: PodClaim) -> Finding:
     """Return a finding that explains why the scheduler has not placed a pod and its claim."""
     if bypass := placement.bypass(cluster, program, pod["spec"]):
         return bypass
@@ -108,7 +108,7 @@ def unscheduled(cluster: Cluster, program: Program, pod: Object, claim: PodClaim
     return Finding("problem", f"{text} The scheduler says: {message}", describe_command(pod))
 
 
-def refused(cluster: Cluster, pod: Object, claim: PodClaim) -> Finding | None:
+def refused(cluster: Snapshot, pod: Object, claim: PodClaim) -> Finding | None:
     """Return a problem if the operator has refused to prepare the claim of a starting pod."""
     # After any later event, such as the pull of an image, the refusal is over.
     last: Object = next(iter(cluster.events_of(pod)), {})
@@ -120,7 +120,7 @@ def refused(cluster: Cluster, pod: Object, claim: PodClaim) -> Finding | None:
     return Finding("problem", f"Its pod cannot start. {text}", "kubectl bluetooth list")
 
 
-def stuck(cluster: Cluster, pod: Object) -> Finding | None:
+def stuck(cluster: Snapshot, pod: Object) -> Finding | None:
     """Return a finding if the kubelet has not created a pod's containers for a while."""
     if not _is_being_created(pod):
         return None
@@ -147,7 +147,7 @@ def _is_being_created(pod: Object) -> bool:
     return status.get("phase") == "Pending" and reasons <= _STARTING and not has_failed
 
 
-def _last_warning(cluster: Cluster, pod: Object, reason: str = "") -> str:
+def _last_warning(cluster: Snapshot, pod: Object, reason: str = "") -> str:
     """Return the message of a pod's last warning with this reason, or with any of the kubelet."""
     for event in cluster.events_of(pod):
         is_of_kubelet = event.get("reason") not in (
@@ -160,7 +160,7 @@ def _last_warning(cluster: Cluster, pod: Object, reason: str = "") -> str:
     return ""
 
 
-def _status(cluster: Cluster, pod: Object) -> Status:
+def _status(cluster: Snapshot, pod: Object) -> Status:
     """Return "problem" if a pod has made no progress for `PATIENCE`, and otherwise "warning"."""
     passed = (Condition.of(pod, step) for step in ("PodScheduled", "Initialized"))
     times = [condition.since for condition in passed if condition.status == "True"]

@@ -13,10 +13,10 @@ from itertools import combinations
 from typing import NamedTuple
 
 from ..claims.selector_mismatch import expressions
-from ..cluster import Cluster, Controller, options, requests
 from ..objects import GROUP, Object
 from ..programs import class_specs
 from ..selectors import is_understood
+from ..snapshot import Controller, Snapshot, options, requests
 from .shortage import matching, may_be_ours, untolerated
 
 # A tenant can write a claim for which the search would take hours.
@@ -51,7 +51,7 @@ class Request(NamedTuple):
 Allocation = Sequence[Sequence[Controller]]
 
 
-def parse(cluster: Cluster, devices: Object) -> list[Request]:
+def parse(cluster: Snapshot, devices: Object) -> list[Request]:
     """Return the requests for controllers in the `devices` field of a claim."""
     return [
         Request(
@@ -63,7 +63,7 @@ def parse(cluster: Cluster, devices: Object) -> list[Request]:
     ]
 
 
-def unmodelled(cluster: Cluster, devices: Object) -> Iterator[str]:
+def unmodelled(cluster: Snapshot, devices: Object) -> Iterator[str]:
     """Yield a phrase, such as "constraints", for each part of a claim that `allocate` ignores."""
     if devices.get("constraints"):
         yield "constraints"
@@ -120,7 +120,7 @@ def _choices(request: Request, node: str, free: frozenset[str]) -> Iterator[Sequ
             yield ()
 
 
-def _option(cluster: Cluster, option: Object) -> Option:
+def _option(cluster: Snapshot, option: Object) -> Option:
     has_class = option["deviceClassName"] in cluster.classes or cluster.is_partial
     candidates = matching(cluster, option) if has_class else []
     return Option(
@@ -131,7 +131,7 @@ def _option(cluster: Cluster, option: Object) -> Option:
     )
 
 
-def _parameters(cluster: Cluster, devices: Object, request: str) -> Object:
+def _parameters(cluster: Snapshot, devices: Object, request: str) -> Object:
     """Merge the parameters that the DeviceClasses and the claim give to one request."""
     merged: Object = {}
     for owner in (*class_specs(cluster, devices), devices):

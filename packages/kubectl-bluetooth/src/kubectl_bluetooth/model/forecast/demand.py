@@ -6,11 +6,11 @@ import copy
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
-from ..cluster import Cluster, Controller, Workload, is_live, key_of, options, requests
 from ..objects import Object
 from ..ownership import not_reserved_for_others
 from ..programs import PodClaim, Program, our_claims
-from ..workloads import OWN_CLAIM
+from ..snapshot import Controller, Snapshot, is_live, key_of, options, requests
+from ..workloads import OWN_CLAIM, Workload
 from . import placement
 from .allocation import Allocation, Option, Request, allocate, parse, unmodelled
 from .shortage import may_be_ours
@@ -34,7 +34,7 @@ class Demand:
     unmodelled: str
 
     @classmethod
-    def of(cls, cluster: Cluster, program: Program, instead: Object | None = None) -> Demand:
+    def of(cls, cluster: Snapshot, program: Program, instead: Object | None = None) -> Demand:
         """Collect the requests of a workload's next pod.
 
         `instead` is the `devices` field of a claim that replaces the claim which `use` has added.
@@ -86,7 +86,7 @@ def taken(*pods: Allocation) -> list[Controller]:
     return [controller for pod in pods for request in pod for controller in request]
 
 
-def _as_admitted(cluster: Cluster, namespace: str, claim: PodClaim) -> PodClaim:
+def _as_admitted(cluster: Snapshot, namespace: str, claim: PodClaim) -> PodClaim:
     """Return a claim with the selector that the admission policy for reservations would add."""
     matters = any(controller.is_kept_from(namespace) for controller in cluster.controllers)
     is_new = "resourceClaimName" not in claim.entry
@@ -101,7 +101,7 @@ def _as_admitted(cluster: Cluster, namespace: str, claim: PodClaim) -> PodClaim:
     return replace(claim, devices=devices)
 
 
-def _of_standing_claim(cluster: Cluster, workload: Workload, claim: PodClaim) -> list[Request]:
+def _of_standing_claim(cluster: Snapshot, workload: Workload, claim: PodClaim) -> list[Request]:
     """Return the requests of a claim without a template.
 
     Such a claim keeps its controllers as long as a pod of another workload uses it.

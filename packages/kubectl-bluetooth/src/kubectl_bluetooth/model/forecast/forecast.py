@@ -14,12 +14,13 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from ..claims.selector_mismatch import reserved
-from ..cluster import Cluster, Controller, Workload
 from ..finding import Finding
 from ..objects import Object
 from ..ownership import kept_by_node
 from ..programs import Program, allocated_to, our_claims, programs
+from ..snapshot import Controller, Snapshot
 from ..volumes import loses_volumes
+from ..workloads import Workload
 from . import placement
 from .allocation import Allocation, TooManyChoicesError
 from .demand import Demand, taken
@@ -81,7 +82,7 @@ class Forecast:
         return any(controller.name == device for controller in concerned)
 
 
-def forecast(cluster: Cluster, program: Program, instead: Object | None = None) -> Forecast:
+def forecast(cluster: Snapshot, program: Program, instead: Object | None = None) -> Forecast:
     """Forecast the next start of a workload.
 
     `instead` is the `devices` field of a claim that is to replace the claim which `use` has added.
@@ -108,7 +109,7 @@ def forecast(cluster: Cluster, program: Program, instead: Object | None = None) 
     return Forecast(program, has, alone, best, obstacle, gains, doubt)
 
 
-def _doubt_about_policy(cluster: Cluster, program: Program, instead: Object | None) -> str:
+def _doubt_about_policy(cluster: Snapshot, program: Program, instead: Object | None) -> str:
     """Return a doubt if the workload needs the policy for reservations, which cannot be read."""
     namespace = program.workload.namespace
     matters = any(controller.is_kept_from(namespace) for controller in cluster.controllers)
@@ -127,7 +128,7 @@ def _doubt(part: str) -> str:
 
 
 def refusals(
-    cluster: Cluster, workload: Workload, controllers: Sequence[Controller]
+    cluster: Snapshot, workload: Workload, controllers: Sequence[Controller]
 ) -> Iterator[Finding]:
     """Yield a problem for each controller that the operator refuses to prepare for a workload."""
     for controller in controllers:
@@ -143,7 +144,7 @@ def refusals(
 class _Search:
     """Tries the nodes on which a workload can run, and the workloads that could stop for it."""
 
-    def __init__(self, cluster: Cluster, program: Program, demand: Demand) -> None:
+    def __init__(self, cluster: Snapshot, program: Program, demand: Demand) -> None:
         self._cluster = cluster
         self._program = program
         self._demand = demand
@@ -286,7 +287,7 @@ class _Search:
                     break
 
 
-def _is_waiting(cluster: Cluster, program: Program) -> bool:
+def _is_waiting(cluster: Snapshot, program: Program) -> bool:
     """Return whether a workload has a pod, or is about to have one, that waits for controllers."""
     if program.item is not None and program.item["spec"].get("replicas") == 0:
         return False

@@ -6,10 +6,10 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from ..claims.selection import SWITCHED_ON
-from ..cluster import Cluster, Controller
 from ..finding import Status
 from ..objects import Object
 from ..programs import Program, allocated_to
+from ..snapshot import Controller, Snapshot
 from .demand import Demand, taken
 
 _AT_START = "A pod gets its controllers when it starts"
@@ -27,7 +27,7 @@ class Gain(NamedTuple):
     is_for_sleep: bool = False
 
 
-def losses(cluster: Cluster, has: Sequence[Controller]) -> Iterator[Gain]:
+def losses(cluster: Snapshot, has: Sequence[Controller]) -> Iterator[Gain]:
     """Yield a reason to restart for each controller that its pod cannot keep."""
     for controller in has:
         known = cluster.paired(controller.name)
@@ -43,7 +43,7 @@ def losses(cluster: Cluster, has: Sequence[Controller]) -> Iterator[Gain]:
 
 
 def improvements(
-    cluster: Cluster, program: Program, demand: Demand, free: Sequence[str]
+    cluster: Snapshot, program: Program, demand: Demand, free: Sequence[str]
 ) -> Iterator[Gain]:
     """Yield the reasons why new pods on the same nodes would have better controllers.
 
@@ -64,13 +64,13 @@ def improvements(
                 yield from _first_player(cluster, request.parameters, kept)
 
 
-def playable(cluster: Cluster, controllers: Sequence[Controller]) -> list[Controller]:
+def playable(cluster: Snapshot, controllers: Sequence[Controller]) -> list[Controller]:
     """Return the controllers that are on, and have no fault."""
     return [found for found in controllers if found.is_on and not cluster.fault_of(found)]
 
 
 def _more_controllers(
-    cluster: Cluster, has: Sequence[Controller], gets: Sequence[Controller]
+    cluster: Snapshot, has: Sequence[Controller], gets: Sequence[Controller]
 ) -> Iterator[Gain]:
     # Nobody wants a restart for the keyboard with which they type on the node.
     wanted = [
@@ -88,7 +88,7 @@ def _more_controllers(
 
 
 def _first_player(
-    cluster: Cluster, parameters: Object, controllers: Sequence[Controller]
+    cluster: Snapshot, parameters: Object, controllers: Sequence[Controller]
 ) -> Iterator[Gain]:
     """Yield a warning if player 1 is off, and only a restart makes another gamepad player 1."""
     if parameters.get("order") not in ("connected", "paired", SWITCHED_ON):

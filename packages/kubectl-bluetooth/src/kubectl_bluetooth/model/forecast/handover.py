@@ -9,16 +9,16 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ..cluster import Cluster, Controller
 from ..objects import Object
 from ..programs import Program, allocated_to, programs
+from ..snapshot import Controller, Snapshot
 from .forecast import Forecast, forecast
 from .shortage import can_get, wants
 from .turn import Reserve
 
 
 def forecast_with_handover(
-    cluster: Cluster, program: Program, instead: Object | None = None
+    cluster: Snapshot, program: Program, instead: Object | None = None
 ) -> Forecast:
     """Forecast a workload that takes over the keyboards without which it could not start.
 
@@ -41,7 +41,7 @@ def forecast_with_handover(
 
 
 def reservations(
-    cluster: Cluster, namespace: str, controllers: Sequence[Controller]
+    cluster: Snapshot, namespace: str, controllers: Sequence[Controller]
 ) -> list[Reserve]:
     """Return the steps that reserve the keyboards among some controllers for a namespace."""
     return [
@@ -51,7 +51,7 @@ def reservations(
     ]
 
 
-def missing_reservations(cluster: Cluster, program: Program) -> list[Reserve]:
+def missing_reservations(cluster: Snapshot, program: Program) -> list[Reserve]:
     """Return the steps that reserve the unreserved keyboards which a workload of `use` has now."""
     if not program.templates:
         return []
@@ -61,7 +61,7 @@ def missing_reservations(cluster: Cluster, program: Program) -> list[Reserve]:
     return [step for step in steps if not step.earlier]
 
 
-def releases(cluster: Cluster, program: Program, instead: Object) -> Iterator[Reserve | str]:
+def releases(cluster: Snapshot, program: Program, instead: Object) -> Iterator[Reserve | str]:
     """Yield the steps that free the keyboards which a workload gives up, and notes on the others.
 
     `instead` is the `devices` field of the workload's next claim, and is empty for `use --undo`.
@@ -86,11 +86,11 @@ def releases(cluster: Cluster, program: Program, instead: Object) -> Iterator[Re
             yield Reserve(keyboard, "", namespace)
 
 
-def _uses(cluster: Cluster, program: Program, keyboard: Controller) -> bool:
+def _uses(cluster: Snapshot, program: Program, keyboard: Controller) -> bool:
     """Return whether a workload has a keyboard, or is stopped or waiting and asks for it."""
     has = allocated_to(cluster, program)
     return keyboard in has if has else wants(cluster, program, keyboard)
 
 
-def _keyboards(cluster: Cluster, controllers: Sequence[Controller]) -> list[Controller]:
+def _keyboards(cluster: Snapshot, controllers: Sequence[Controller]) -> list[Controller]:
     return [found for found in controllers if cluster.paired(found.name).is_keyboard]

@@ -5,12 +5,12 @@ from __future__ import annotations
 from dataclasses import replace
 
 from ..claims.selection import Selection
-from ..cluster import Cluster
 from ..objects import address_of
 from ..programs import Program
+from ..snapshot import Snapshot
 
 
-def advice_without_missing(cluster: Cluster, program: Program) -> list[str]:
+def advice_without_missing(cluster: Snapshot, program: Program) -> list[str]:
     """Return the lines with the `use` command that names only the usable controllers of a workload.
 
     The result is empty if all named controllers are usable, or if no controller would be left.

@@ -7,16 +7,17 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from ..cluster import Cluster, Workload
 from ..finding import Finding
 from ..managers import source_of
 from ..objects import Object
 from ..programs import Program
+from ..snapshot import Snapshot
+from ..workloads import Workload
 
 HOSTNAME = "kubernetes.io/hostname"
 
 
-def possible_nodes(cluster: Cluster, program: Program) -> list[str]:
+def possible_nodes(cluster: Snapshot, program: Program) -> list[str]:
     """Return the nodes with controllers to which the scheduler can send a workload's next pod."""
     # A pod that runs has a nodeName too, so only the nodeName of a pod template counts.
     if program.next_pod is not None and program.next_pod["spec"].get("nodeName"):
@@ -26,19 +27,19 @@ def possible_nodes(cluster: Cluster, program: Program) -> list[str]:
     return [node for node in nodes if obstacle(cluster, spec, node) is None]
 
 
-def hostname_of(cluster: Cluster, node: str) -> str:
+def hostname_of(cluster: Snapshot, node: str) -> str:
     """Return the value of a node's label kubernetes.io/hostname, or else the node's name."""
     labels = cluster.nodes.get(node, {}).get("metadata", {}).get("labels", {})
     return str(labels.get(HOSTNAME, node))
 
 
-def command_to_keep(cluster: Cluster, workload: Workload, node: str) -> str:
+def command_to_keep(cluster: Snapshot, workload: Workload, node: str) -> str:
     """Return the command after which the pods of a workload run only on this node."""
     selector = {HOSTNAME: hostname_of(cluster, node)}
     return workload.patch_command({"spec": {"nodeSelector": selector}})
 
 
-def bypass(cluster: Cluster, program: Program, spec: Object) -> Finding | None:
+def bypass(cluster: Snapshot, program: Program, spec: Object) -> Finding | None:
     """Return a problem if a pod names its node, so that the scheduler never allocates its claim.
 
     `spec` is the spec of a pod whose claim is not allocated, or of the workload's next pod.
@@ -58,13 +59,13 @@ def bypass(cluster: Cluster, program: Program, spec: Object) -> Finding | None:
     return Finding("problem", f"{text}, and with this command:" if command else f"{text}.", command)
 
 
-def obstacle_on_all(cluster: Cluster, spec: Object, nodes: Collection[str]) -> Finding | None:
+def obstacle_on_all(cluster: Snapshot, spec: Object, nodes: Collection[str]) -> Finding | None:
     """Return the first node's `obstacle` if each of these nodes has one, and otherwise None."""
     found = [obstacle(cluster, spec, node) for node in nodes]
     return found[0] if found and all(found) else None
 
 
-def obstacle(cluster: Cluster, spec: Object, node: str) -> Finding | None:
+def obstacle(cluster: Snapshot, spec: Object, node: str) -> Finding | None:
     """Return a finding if a pod's nodeSelector excludes a node, or if the node is cordoned.
 
     `spec` is the spec of the pod. For a user who may not read the Node, such as the web page, only

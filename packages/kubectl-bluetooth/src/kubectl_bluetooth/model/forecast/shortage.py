@@ -7,17 +7,18 @@ from collections.abc import Collection, Sequence
 
 from ..claims.selection import DEVICE_CLASS
 from ..claims.selector_mismatch import compared_with, expressions, fits, mismatch, reserved
-from ..cluster import Cluster, Controller, Workload, options, requests
 from ..finding import Finding
 from ..objects import GROUP, Object
 from ..programs import Program, our_claims
+from ..snapshot import Controller, Snapshot, options, requests
 from ..volumes import volume_loss
+from ..workloads import Workload
 
 # The option for `kubectl patch` that sets the strategy of a Deployment to Recreate.
 RECREATE = """--patch='{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'"""
 
 
-def matching(cluster: Cluster, option: Object) -> list[Controller]:
+def matching(cluster: Snapshot, option: Object) -> list[Controller]:
     """Return the controllers, free or not, that match the DeviceClass and selectors of a request.
 
     `option` is one alternative of the request.
@@ -28,7 +29,7 @@ def matching(cluster: Cluster, option: Object) -> list[Controller]:
     ]
 
 
-def can_get(cluster: Cluster, devices: Object, controller: Controller) -> bool:
+def can_get(cluster: Snapshot, devices: Object, controller: Controller) -> bool:
     """Return whether a controller, once it is connected, would match any request of a claim.
 
     `devices` is the `devices` field of the claim.
@@ -40,7 +41,7 @@ def can_get(cluster: Cluster, devices: Object, controller: Controller) -> bool:
     )
 
 
-def wants(cluster: Cluster, program: Program, controller: Controller) -> bool:
+def wants(cluster: Snapshot, program: Program, controller: Controller) -> bool:
     """Return whether a workload's next pod asks for a controller, once that is connected."""
     if controller.is_kept_from(program.workload.namespace):
         return False
@@ -49,7 +50,7 @@ def wants(cluster: Cluster, program: Program, controller: Controller) -> bool:
 
 
 def find_unmatched_request(
-    cluster: Cluster, devices: Object, suspects: Sequence[Controller] = ()
+    cluster: Snapshot, devices: Object, suspects: Sequence[Controller] = ()
 ) -> Finding | None:
     """Return a finding for the first request of a claim that matches no controller at all.
 
@@ -66,7 +67,7 @@ def find_unmatched_request(
     return None
 
 
-def _named_in(cluster: Cluster, devices: Object) -> list[Controller]:
+def _named_in(cluster: Snapshot, devices: Object) -> list[Controller]:
     """Return the controllers that the requests of a claim select by their name or address."""
     return [
         controller
@@ -103,7 +104,7 @@ def untolerated(controller: Controller, option: Object) -> list[Object]:
 
 
 def shortage(
-    cluster: Cluster, workload: Workload, devices: Object, ending: Collection[str] = ()
+    cluster: Snapshot, workload: Workload, devices: Object, ending: Collection[str] = ()
 ) -> Finding | None:
     """Return a finding that explains why a claim cannot be allocated, or None if no cause is found.
 
@@ -117,7 +118,7 @@ def shortage(
     return None
 
 
-def may_be_ours(cluster: Cluster, request: Object) -> bool:
+def may_be_ours(cluster: Snapshot, request: Object) -> bool:
     """Return whether a request is for this driver's devices, or names an unknown DeviceClass.
 
     A claim can also request the devices of other drivers.
@@ -127,7 +128,7 @@ def may_be_ours(cluster: Cluster, request: Object) -> bool:
 
 
 def _shortage(
-    cluster: Cluster, workload: Workload, option: Object, ending: Collection[str]
+    cluster: Snapshot, workload: Workload, option: Object, ending: Collection[str]
 ) -> Finding | None:
     """Return why one alternative of a request cannot get enough controllers, or None if it can."""
     if (name := option["deviceClassName"]) not in cluster.classes:
@@ -154,7 +155,7 @@ def _shortage(
 
 
 def _obstacle(
-    cluster: Cluster,
+    cluster: Snapshot,
     workload: Workload,
     controller: Controller,
     option: Object,
@@ -182,7 +183,7 @@ def _obstacle(
     )
 
 
-def _in_use(cluster: Cluster, workload: Workload, controller: Controller) -> Finding:
+def _in_use(cluster: Snapshot, workload: Workload, controller: Controller) -> Finding:
     """Return a finding that says who is using a controller, and what the user can do about it."""
     pods = cluster.users(controller.claim)
     if not pods:
@@ -213,7 +214,7 @@ def _in_use(cluster: Cluster, workload: Workload, controller: Controller) -> Fin
 
 
 def too_many_replicas(
-    cluster: Cluster, workload: Workload, replicas: int, possible: int
+    cluster: Snapshot, workload: Workload, replicas: int, possible: int
 ) -> Finding:
     """Return the problem that only `possible` replicas of a workload can get controllers."""
     text = (

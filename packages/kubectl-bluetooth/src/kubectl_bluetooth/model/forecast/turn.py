@@ -8,9 +8,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from ..cluster import Cluster, Controller, Workload
 from ..managers import manager_of
 from ..programs import Program
+from ..snapshot import Controller, Snapshot
+from ..workloads import Workload
 from .forecast import Forecast, Outcome
 
 _AT_START = "because a pod gets its controllers when it starts"
@@ -134,7 +135,7 @@ def stopped_by(moves: Sequence[Move]) -> list[Workload]:
     return [move.workload for move in moves if isinstance(move, Stop)]
 
 
-def to_play(cluster: Cluster, found: Forecast, *, may_patch: bool = True) -> Turn:
+def to_play(cluster: Snapshot, found: Forecast, *, may_patch: bool = True) -> Turn:
     """Return the steps that give a workload its best controllers, whoever has them now.
 
     Without `may_patch`, the workload is restarted by changing its replicas.
@@ -143,12 +144,12 @@ def to_play(cluster: Cluster, found: Forecast, *, may_patch: bool = True) -> Tur
     return _turn(cluster, found, found.best, restarts=restarts, may_patch=may_patch)
 
 
-def to_restart(cluster: Cluster, found: Forecast, *, may_patch: bool = True) -> Turn:
+def to_restart(cluster: Snapshot, found: Forecast, *, may_patch: bool = True) -> Turn:
     """Return the steps that restart a workload, and keep waiting workloads from its controllers."""
     return _turn(cluster, found, found.alone, restarts=True, may_patch=may_patch)
 
 
-def to_stop_rivals(cluster: Cluster, found: Forecast) -> Turn:
+def to_stop_rivals(cluster: Snapshot, found: Forecast) -> Turn:
     """Return the steps that stop the waiting workloads, before something else replaces the pods."""
     workload = found.program.workload
     if not found.has:
@@ -176,7 +177,7 @@ def to_go_back(turn: Turn) -> list[Move]:
 
 
 def _turn(
-    cluster: Cluster, found: Forecast, outcome: Outcome, *, restarts: bool, may_patch: bool
+    cluster: Snapshot, found: Forecast, outcome: Outcome, *, restarts: bool, may_patch: bool
 ) -> Turn:
     program = found.program
     workload = program.workload
@@ -217,7 +218,7 @@ def _is_released_by_restart(program: Program) -> bool:
     return program.can_restart and all("resourceClaimName" not in entry for entry in entries)
 
 
-def still_busy(cluster: Cluster, wait: Wait) -> Iterator[str]:
+def still_busy(cluster: Snapshot, wait: Wait) -> Iterator[str]:
     """Yield the reasons, without a full stop, why a `Wait` is not over.
 
     Kubernetes releases a claim shortly after its pod has ended. A pod that is scheduled in between
@@ -236,7 +237,7 @@ def still_busy(cluster: Cluster, wait: Wait) -> Iterator[str]:
             yield f"A pod of {workload} has not ended"
 
 
-def revived(cluster: Cluster, wait: Wait) -> list[Workload]:
+def revived(cluster: Snapshot, wait: Wait) -> list[Workload]:
     """Return the stopped workloads that something has started again, so that a wait is in vain."""
     return [
         workload
@@ -245,7 +246,7 @@ def revived(cluster: Cluster, wait: Wait) -> list[Workload]:
     ]
 
 
-def notes(cluster: Cluster, turn: Turn) -> Iterator[str]:
+def notes(cluster: Snapshot, turn: Turn) -> Iterator[str]:
     """Yield what the user should know before the steps: other nodes, and tools that undo them."""
     nodes = list(turn.outcome.by_node)
     if len(nodes) > 1 and any(isinstance(move, Start | Restart) for move in turn.moves):
@@ -256,7 +257,7 @@ def notes(cluster: Cluster, turn: Turn) -> Iterator[str]:
     yield from notes_on_tools(cluster, turn.scaled)
 
 
-def notes_on_tools(cluster: Cluster, scaled: Sequence[Workload]) -> Iterator[str]:
+def notes_on_tools(cluster: Snapshot, scaled: Sequence[Workload]) -> Iterator[str]:
     """Yield one sentence for each tool that can undo a change to the replicas of some workloads."""
     by_tool: dict[str, list[str]] = {}
     for workload in scaled:
@@ -269,7 +270,7 @@ def notes_on_tools(cluster: Cluster, scaled: Sequence[Workload]) -> Iterator[str
         )
 
 
-def advice(cluster: Cluster, found: Forecast, *, is_for_sleep: bool = False) -> str:
+def advice(cluster: Snapshot, found: Forecast, *, is_for_sleep: bool = False) -> str:
     """Return the command that restarts a workload without losing a controller; empty if none does.
 
     `is_for_sleep` says that the user cannot play with the controllers that are on.

@@ -7,128 +7,22 @@ a claim: the request's field `exactly`, or one entry of its `firstAvailable`.
 
 from __future__ import annotations
 
-import hashlib
 import json
-import re
-import shlex
 import time
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import Any, NamedTuple
+from typing import Any
 
 from .finding import Finding
 from .objects import GROUP, Object, Peripheral, address_of
 from .ownership import NOT_SHARED, RESERVED_FOR, kept_by_node
 from .verdict import verdict
-from .workloads import LABEL
+from .workloads import Workload
 
-# Names the container that gets the claim. A pod carries it together with CLAIM_ANNOTATION.
-CONTAINER_ANNOTATION = f"{GROUP}/container"
 # The longest value of a device attribute in a ResourceSlice, in bytes.
 MAX_NAME = 64
 _NO_INPUT_NODE = f"{GROUP}/no-input-node"
-
-
-class Workload(NamedTuple):
-    """Identifies the object that creates a pod, such as a Deployment, or a pod without an owner.
-
-    `kind` is in lower case.
-    """
-
-    namespace: str
-    kind: str
-    name: str
-
-    @classmethod
-    def of(cls, item: Object) -> Workload:
-        """Return the workload that owns a pod, or the identity of any other object as a Workload.
-
-        The pod of a Deployment belongs to the Deployment, not to its ReplicaSet. A pod without an
-        owner is its own workload.
-        """
-        metadata = item["metadata"]
-        owners = metadata.get("ownerReferences", ()) if item["kind"] == "Pod" else ()
-        owner = next(
-            (reference for reference in owners if reference.get("controller")), {**metadata, **item}
-        )
-        kind = owner["kind"].lower()
-        name = owner["name"]
-        if kind == "replicaset" and (digest := metadata.get("labels", {}).get("pod-template-hash")):
-            kind = "deployment"
-            name = name.removesuffix(f"-{digest}")
-        return cls(metadata["namespace"], kind, name)
-
-    @classmethod
-    def of_template(cls, template: Object) -> Workload:
-        """Return the workload for which `kubectl bluetooth use` has created a claim template.
-
-        The name of the template is the name of the workload, followed by a hash.
-        """
-        metadata = template["metadata"]
-        kind = metadata["labels"][LABEL].partition(".")[0]
-        return cls(metadata["namespace"], kind, metadata["name"].rpartition("-")[0])
-
-    def __str__(self) -> str:
-        return f"{self.kind} {self.namespace}/{self.name}"
-
-    @property
-    def arguments(self) -> str:
-        """The kubectl arguments that name this workload, such as `deployment/kodi -n media`."""
-        return f"{self.kind}/{self.name} -n {self.namespace}"
-
-    @property
-    def use(self) -> str:
-        """The `kubectl bluetooth use` command line that gives this workload a controller.
-
-        It is empty unless the workload is a Deployment or a StatefulSet.
-        """
-        is_known = self.kind in ("deployment", "statefulset")
-        return f"kubectl bluetooth use {self.arguments}" if is_known else ""
-
-    @property
-    def restart(self) -> str:
-        """The command line that replaces the workload's pods; empty if kubectl cannot do that."""
-        can_restart = self.kind in ("deployment", "statefulset", "daemonset")
-        return f"kubectl rollout restart {self.arguments}" if can_restart else ""
-
-    @property
-    def switch(self) -> str:
-        """The command line that starts this workload, and stops those with its controllers."""
-        return f"kubectl bluetooth switch {self.arguments}"
-
-    @property
-    def label(self) -> str:
-        """The label value that marks the claim templates which `use` creates for this workload.
-
-        It is "kind.name". A value of more than 63 characters is shortened and ends with a hash.
-        """
-        whole = f"{self.kind}.{self.name}"
-        return whole if len(whole) <= 63 else f"{whole[:54]}.{digest(whole)}"
-
-    def patch_command(self, pod: Object, **more: Object) -> str:
-        """Return the kubectl command that applies the patch `pod` to the workload's pod template.
-
-        `more` are further members of the patch, such as `metadata`. The result is empty unless the
-        workload is a Deployment, a StatefulSet or a DaemonSet.
-        """
-        if self.kind not in ("deployment", "statefulset", "daemonset"):
-            return ""
-        patch = json.dumps({**more, "spec": {"template": pod}}, separators=(",", ":"))
-        return f"kubectl patch {self.arguments} --patch={shlex.quote(patch)}"
-
-    def has_pod(self, pod: str) -> bool:
-        """Return whether a pod's namespace/name has the form that this workload gives its pods.
-
-        Only the forms of a Deployment and a StatefulSet are known, such as kodi-5d9f7c8b64-x7k2p
-        and kodi-0.
-        """
-        suffix = r"-\d+" if self.kind == "statefulset" else "-[a-z0-9]+-[a-z0-9]{5}"
-        own = re.escape(f"{self.namespace}/{self.name}") + suffix
-        # The API server cuts the generated name of a pod after 58 characters.
-        cut = re.escape(f"{self.namespace}/{self.name[:58]}") + "[-a-z0-9]{5,15}"
-        is_cut = self.kind == "deployment" and len(self.name) > 46
-        return re.fullmatch(cut if is_cut else own, pod) is not None
 
 
 @dataclass(frozen=True)
@@ -172,7 +66,7 @@ class Controller:
 
 
 @dataclass(frozen=True)
-class Cluster:
+class Snapshot:
     """The pods, claims and other Kubernetes objects of a cluster, as they were read at one time.
 
     They are examined to find out whether workloads have received their Bluetooth controllers.
@@ -212,8 +106,8 @@ class Cluster:
         workloads: Mapping[Workload, Object],
         claims: Sequence[Object] = (),
         fixed: Collection[Workload] = (),
-    ) -> Cluster:
-        """Build a Cluster for the web page, which may not read pods, nodes, classes or slices.
+    ) -> Snapshot:
+        """Build a Snapshot for the web page, which may not read pods, nodes, classes or slices.
 
         The ResourceSlices are reconstructed from the Peripherals, in the order of the operator.
         """
@@ -278,7 +172,7 @@ class Cluster:
                 yield {**rule["spec"]["taint"], "rule": name}
 
     @cached_property
-    def switched_on(self) -> Cluster:
+    def switched_on(self) -> Snapshot:
         """A copy of these cluster objects as they would be if the user switched all controllers on.
 
         Unlike `all_connected`, the copy also lacks the taints of a controller that is off.
@@ -291,7 +185,7 @@ class Cluster:
         return self.all_connected._with_devices(without_taints)
 
     @cached_property
-    def all_connected(self) -> Cluster:
+    def all_connected(self) -> Snapshot:
         """A copy of these cluster objects in which every Bluetooth device is marked as connected.
 
         The copy shows whether a claim would match if the user switched the controllers on.
@@ -338,7 +232,7 @@ class Cluster:
         # The API server lists the events of a pod in the order of their creation.
         return sorted(own, key=last_time)[::-1]
 
-    def with_attribute(self, name: str, value: object, device: str = "") -> Cluster:
+    def with_attribute(self, name: str, value: object, device: str = "") -> Snapshot:
         """Return a copy of this cluster in which a device's attribute `name` is set to `value`.
 
         If `device` is empty, the attribute is set on every device.
@@ -350,7 +244,7 @@ class Cluster:
 
         return self._with_devices(changed)
 
-    def with_connected(self, name: str) -> Cluster:
+    def with_connected(self, name: str) -> Snapshot:
         """Return a copy of this cluster as it would be if the user switched one controller on.
 
         The operator then lists the controller before those that are off.
@@ -367,14 +261,14 @@ class Cluster:
         }
         return replace(self, slices=slices)
 
-    def with_reservations(self, names: Collection[str], namespace: str) -> Cluster:
+    def with_reservations(self, names: Collection[str], namespace: str) -> Snapshot:
         """Return a copy of this cluster whose slices reserve these devices for a namespace."""
         changed = self
         for name in names:
             changed = changed.with_attribute(RESERVED_FOR, namespace, name)
         return changed
 
-    def without_sharing(self, names: Collection[str]) -> Cluster:
+    def without_sharing(self, names: Collection[str]) -> Snapshot:
         """Return a copy of this cluster in which these keyboards of the node belong to pods."""
 
         def for_pods(device: Object) -> Object:
@@ -394,7 +288,7 @@ class Cluster:
         }
         return replace(self._with_devices(for_pods), peripherals=peripherals)
 
-    def without_device(self, name: str) -> Cluster:
+    def without_device(self, name: str) -> Snapshot:
         """Return a copy of this cluster whose ResourceSlices do not list a device."""
         slices = {}
         for key, resource_slice in self.slices.items():
@@ -403,7 +297,7 @@ class Cluster:
             slices[key] = {"spec": {**resource_slice["spec"], "devices": others}}
         return replace(self, slices=slices)
 
-    def on_node(self, node: str) -> Cluster:
+    def on_node(self, node: str) -> Snapshot:
         """Return a copy of this cluster that has only the controllers of one node."""
         slices = {
             key: found
@@ -412,11 +306,11 @@ class Cluster:
         }
         return replace(self, slices=slices)
 
-    def with_workload(self, item: Object) -> Cluster:
+    def with_workload(self, item: Object) -> Snapshot:
         """Return a copy of this cluster with a workload, which the user may get but not list."""
         return replace(self, workloads={Workload.of(item): item, **self.workloads})
 
-    def _with_devices(self, changed: Callable[[Object], Object]) -> Cluster:
+    def _with_devices(self, changed: Callable[[Object], Object]) -> Snapshot:
         """Return a copy of this cluster in which a function has changed each device."""
         slices = {
             key: {
@@ -579,11 +473,6 @@ def is_live(pod: Object) -> bool:
     """Return whether a pod runs or is about to run: it has not ended and is not being deleted."""
     phase = pod.get("status", {}).get("phase")
     return "deletionTimestamp" not in pod["metadata"] and phase not in ("Succeeded", "Failed")
-
-
-def digest(value: object) -> str:
-    """Return a short hash, eight hexadecimal digits, of a value that can be written as JSON."""
-    return hashlib.sha256(json.dumps(value, sort_keys=True).encode()).hexdigest()[:8]
 
 
 def as_attribute(name: str) -> str:

@@ -28,7 +28,7 @@ from kubectl_bluetooth.model import programs as shared
 from kubectl_bluetooth.model.claims.selection import Selection
 from kubectl_bluetooth.model.diagnosis.checks import Diagnosis, Stage, diagnose
 from kubectl_bluetooth.model.diagnosis.rename_warning import broken_by_rename
-from kubectl_bluetooth.model.forecast.shortage import wants
+from kubectl_bluetooth.model.forecast.matching import wants
 from kubectl_bluetooth.model.managers import owner_of
 from kubectl_bluetooth.model.snapshot import Snapshot, annotations_of
 from kubectl_bluetooth.model.workloads import LABEL, RESTARTER, Workload

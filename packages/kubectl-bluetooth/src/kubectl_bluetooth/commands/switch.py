@@ -10,8 +10,8 @@ from ..cluster.kubectl import Kubectl, KubectlError, Object
 from ..cluster.workload_lookup import workload_and_devices
 from ..model.finding import Finding
 from ..model.forecast import handover
-from ..model.forecast.missing_names import advice_without_missing
 from ..model.forecast.placement import command_to_keep
+from ..model.forecast.shortage import advice_without_missing
 from ..model.forecast.turn import Reserve, Restart, Start, Turn, notes, to_go_back, to_play
 from ..model.players import vacancies
 from ..model.programs import allocated_to, our_claims, program_of

@@ -13,7 +13,7 @@ from ...model.claims import selection_change
 from ...model.claims.selection import Selection
 from ...model.finding import Finding
 from ...model.forecast.forecast import Forecast, forecast
-from ...model.forecast.shortage import wants
+from ...model.forecast.matching import wants
 from ...model.forecast.turn import Turn, advice, notes, to_restart
 from ...model.objects import Peripheral
 from ...model.ownership import about_node_keyboard

@@ -13,7 +13,7 @@ from dataclasses import replace
 from ...cluster import read_cluster, rollout, turns
 from ...cluster.kubectl import Kubectl, KubectlError, Object
 from ...model.forecast.forecast import Forecast, forecast
-from ...model.forecast.missing_names import advice_without_missing
+from ...model.forecast.shortage import advice_without_missing
 from ...model.forecast.turn import advice, to_restart, to_stop_rivals
 from ...model.objects import Peripheral
 from ...model.programs import Program, allocated_to, our_claims, programs

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from ...cluster.kubectl import Object
 from ...model.claims.hidraw_parameters import HIDRAW, WARNINGS, WHICH_DEVICES
 from ...model.claims.selection import Selection
-from ...model.forecast.shortage import can_get
+from ...model.forecast.matching import can_get
 from ...model.objects import GROUP
 from ...model.programs import class_specs
 from ...model.snapshot import Snapshot, devices_of

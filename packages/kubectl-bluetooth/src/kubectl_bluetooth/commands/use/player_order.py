@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from ...cluster.kubectl import Object
 from ...model.claims.selection import SWITCHED_ON
-from ...model.forecast.shortage import can_get
+from ...model.forecast.matching import can_get
 from ...model.objects import address_of
 from ...model.snapshot import Snapshot, devices_of
 

@@ -16,7 +16,8 @@ from ..claims.selection import Selection
 from ..finding import Finding, Status
 from ..forecast.forecast import Forecast, forecast, refusals
 from ..forecast.gains import Gain, losses
-from ..forecast.shortage import can_get, find_unmatched_request
+from ..forecast.matching import can_get
+from ..forecast.shortage import find_unmatched_request
 from ..forecast.turn import advice
 from ..managers import manager_of, source_of
 from ..objects import Object

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ..finding import Finding
-from ..forecast.shortage import can_get
+from ..forecast.matching import can_get
 from ..managers import source_of
 from ..objects import Object
 from ..pod_containers import in_their_lists

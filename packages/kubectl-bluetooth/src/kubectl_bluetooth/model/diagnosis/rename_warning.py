@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ..forecast.shortage import wants
+from ..forecast.matching import wants
 from ..programs import Program, programs
 from ..snapshot import Snapshot, as_attribute
 from ..text import readable

@@ -14,7 +14,8 @@ from datetime import datetime
 from ..finding import Finding, Status
 from ..forecast import placement
 from ..forecast.forecast import Forecast, forecast
-from ..forecast.shortage import can_get, matching, shortage
+from ..forecast.matching import can_get, matching
+from ..forecast.shortage import shortage
 from ..objects import Condition, Object, address_of
 from ..programs import PodClaim, Program
 from ..snapshot import Snapshot, describe_command, options, requests

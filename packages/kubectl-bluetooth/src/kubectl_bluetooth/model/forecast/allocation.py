@@ -17,7 +17,7 @@ from ..objects import GROUP, Object
 from ..programs import class_specs
 from ..selectors import is_understood
 from ..snapshot import Controller, Snapshot, options, requests
-from .shortage import matching, may_be_ours, untolerated
+from .matching import matching, may_be_ours, untolerated
 
 # A tenant can write a claim for which the search would take hours.
 _MOST_CHOICES = 20_000

@@ -13,7 +13,7 @@ from ..snapshot import Controller, Snapshot, is_live, key_of, options, requests
 from ..workloads import OWN_CLAIM, Workload
 from . import placement
 from .allocation import Allocation, Option, Request, allocate, parse, unmodelled
-from .shortage import may_be_ours
+from .matching import may_be_ours
 
 
 @dataclass(frozen=True)

@@ -25,7 +25,8 @@ from . import placement
 from .allocation import Allocation, TooManyChoicesError
 from .demand import Demand, taken
 from .gains import Gain, improvements, losses, playable
-from .shortage import can_get, find_unmatched_request, shortage, too_many_replicas
+from .matching import can_get
+from .shortage import find_unmatched_request, shortage, too_many_replicas
 
 
 @dataclass(frozen=True)

@@ -13,7 +13,7 @@ from ..objects import Object
 from ..programs import Program, allocated_to, programs
 from ..snapshot import Controller, Snapshot
 from .forecast import Forecast, forecast
-from .shortage import can_get, wants
+from .matching import can_get, wants
 from .turn import Reserve
 
 

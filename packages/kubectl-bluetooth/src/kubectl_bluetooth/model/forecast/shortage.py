@@ -1,52 +1,23 @@
-"""Finds the controllers that a claim's request can get, and explains why it gets too few."""
+"""Explains why a claim gets too few controllers, and what the user can do about that."""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Sequence
+from dataclasses import replace
 
-from ..claims.selection import DEVICE_CLASS
-from ..claims.selector_mismatch import compared_with, expressions, fits, mismatch, reserved
+from ..claims.selection import DEVICE_CLASS, Selection
+from ..claims.selector_mismatch import compared_with, expressions, mismatch, reserved
 from ..finding import Finding
-from ..objects import GROUP, Object
-from ..programs import Program, our_claims
+from ..objects import GROUP, Object, address_of
+from ..programs import Program
 from ..snapshot import Controller, Snapshot, options, requests
 from ..volumes import volume_loss
 from ..workloads import Workload
+from .matching import matching, may_be_ours, untolerated
 
 # The option for `kubectl patch` that sets the strategy of a Deployment to Recreate.
 RECREATE = """--patch='{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'"""
-
-
-def matching(cluster: Snapshot, option: Object) -> list[Controller]:
-    """Return the controllers, free or not, that match the DeviceClass and selectors of a request.
-
-    `option` is one alternative of the request.
-    """
-    selectors = expressions(cluster, option)
-    return [
-        controller for controller in cluster.controllers if fits(selectors, controller.attributes)
-    ]
-
-
-def can_get(cluster: Snapshot, devices: Object, controller: Controller) -> bool:
-    """Return whether a controller, once it is connected, would match any request of a claim.
-
-    `devices` is the `devices` field of the claim.
-    """
-    return any(
-        fits(expressions(cluster, option), controller.attributes, connected=True)
-        for request in requests(devices)
-        for option in options(request)
-    )
-
-
-def wants(cluster: Snapshot, program: Program, controller: Controller) -> bool:
-    """Return whether a workload's next pod asks for a controller, once that is connected."""
-    if controller.is_kept_from(program.workload.namespace):
-        return False
-    claims = our_claims(cluster, program.model_pod)
-    return any(can_get(cluster, claim.devices, controller) for claim in claims)
 
 
 def find_unmatched_request(
@@ -84,25 +55,6 @@ def _without_class(name: str) -> Finding:
     return Finding("problem", f"There is no DeviceClass {name}.", command)
 
 
-def untolerated(controller: Controller, option: Object) -> list[Object]:
-    """Return the taints of a controller that one alternative of a request does not tolerate."""
-
-    def tolerates(toleration: Object, taint: Object) -> bool:
-        is_same_value = toleration.get("value", "") == taint.get("value", "")
-        applies = all(
-            toleration.get(field) in (None, "", taint[field]) for field in ("key", "effect")
-        )
-        return applies and (is_same_value or toleration.get("operator") == "Exists")
-
-    tolerations = option.get("tolerations", ())
-    return [
-        taint
-        for taint in controller.taints
-        if taint["effect"] != "None"
-        and not any(tolerates(toleration, taint) for toleration in tolerations)
-    ]
-
-
 def shortage(
     cluster: Snapshot, workload: Workload, devices: Object, ending: Collection[str] = ()
 ) -> Finding | None:
@@ -116,15 +68,6 @@ def shortage(
         if found and all(found):
             return found[-1]  # the last alternative asks for the least
     return None
-
-
-def may_be_ours(cluster: Snapshot, request: Object) -> bool:
-    """Return whether a request is for this driver's devices, or names an unknown DeviceClass.
-
-    A claim can also request the devices of other drivers.
-    """
-    is_known = all(option["deviceClassName"] in cluster.classes for option in options(request))
-    return not is_known or cluster.is_ours({"requests": [request]})
 
 
 def _shortage(
@@ -232,3 +175,26 @@ def is_rolling(spec: Object) -> bool:
     strategy = spec.get("strategy", {})
     surge = strategy.get("rollingUpdate", {}).get("maxSurge")
     return strategy.get("type") != "Recreate" and surge not in (0, "0", "0%")
+
+
+def advice_without_missing(cluster: Snapshot, program: Program) -> list[str]:
+    """Return the lines with the `use` command that names only the usable controllers of a workload.
+
+    The result is empty if all named controllers are usable, or if no controller would be left.
+    """
+    if not program.templates:
+        return []
+    usable = {
+        text
+        for controller in cluster.controllers
+        if "unavailable" not in controller.attributes and not cluster.fault_of(controller)
+        for text in (address_of(controller.name), controller.attributes.get("name"))
+    }
+    before = Selection.of(program.templates[0])
+    after = replace(before, named=tuple(text for text in before.named if text in usable))
+    if after == before or not str(after):
+        return []
+    return [
+        "To start it with its other controllers, run:",
+        f"    {after.command(program.workload)}",
+    ]

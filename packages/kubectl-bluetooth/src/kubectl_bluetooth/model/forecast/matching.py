@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from ..claims.selector_mismatch import expressions, fits
-from ..cluster import Controller, options, requests
 from ..objects import Object
 from ..programs import Program, our_claims
+from ..snapshot import Controller, Snapshot, options, requests
 
 
 def matching(cluster: Snapshot, option: Object) -> list[Controller]:

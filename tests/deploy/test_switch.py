@@ -41,16 +41,12 @@ def test_a_second_use_leads_to_switch_which_stops_the_holder_and_a_waiting_workl
     assert room.held() == ["drawer", "hand"]
 
 
-def test_switch_refuses_an_autoscaler_and_prints_the_way_back_from_a_crash(room):
+def test_switch_accepts_an_ordinary_autoscaler_and_prints_the_way_back_from_a_crash(room):
     broken = game(image="crashes")
     broken["spec"]["replicas"] = 0
     room.apply(broken)
     room.plugin("use", "game")
     room.kubectl("autoscale", "deployment/kodi", "--max=1")
-    assert "HorizontalPodAutoscaler kodi" in room.plugin("switch", "game", "--yes", status=3)
-    assert replicas(room) == {"game": 0, "kodi": 1}
-    room.kubectl("delete", "horizontalpodautoscaler", "kodi")
-
     said = room.plugin("switch", "game", "--yes", status=3)
     assert "has ended with the status 1" in said
     room.follow({"command": re.search(r"To go back, run:\n(.*)", said)[1]})

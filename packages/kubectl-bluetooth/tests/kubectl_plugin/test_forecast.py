@@ -36,7 +36,7 @@ OUTCOMES = {
     "the free pad is off": (household("red blue:off", game=stopped(), kodi=App(has="red")), "blue", "red", "kodi", ""),
     "both pads are off": (household("red:off blue:off", game=stopped(), kodi=App(has="red")), "blue", "blue", "", ""),
     "two programs have a pad each": (household("red blue", game=stopped("4"), kodi=App(has="red"), doom=App(has="blue")), "", "red blue", "doom kodi", ""),
-    "nobody stops for a further pad that is off": (household("red blue:off", game=App("4", "red"), kodi=App(has="blue")), "red", "red", "", ""),
+    "nobody has to stop for a further pad that is off": (household("red blue:off", game=App("4", "red"), kodi=App(has="blue")), "red", "red", "", ""),
     "enough pads are free": (household("red blue green", game=stopped("2"), kodi=App(has="red")), "blue green", "blue green", "", ""),
     "a remote is not needed": (household("red tv", game=stopped("4"), kodi=App(has="red"), web=App("kiosk", "tv")), "", "red", "kodi", ""),
     "its own pads become free": (household("red blue", game=App("4", "red")), "red blue", "red blue", "", ""),

@@ -77,10 +77,28 @@ def switching(**options):
 
 
 FILM = {"game": stopped("2"), "kodi": App("2", "red blue")}
+DOZING = App("blue", "blue")
+DOZE = {"game": stopped("4"), "kodi": DOZING}
+WITHOUT = r"plays without blue .*, which is off and stays with \w+ \w+/kodi"
 YES = {"yes": True}
 # The household, the answers and the options -> the changes, the exit status, and a pattern.
 SWITCHES = {
     "from the film to the game": (home("red blue", **FILM), "y", {}, "stop kodi, start game 1", 0, "Stop .*kodi, which has red.*Continue"),
+    "a pad has fallen asleep during the film": (home("red blue:off", **DOZE), "y", {}, "stop kodi, start game 1", 0, r"\A(?!.*plays without).*Stop .*kodi, which has the sleeping blue.*Continue"),
+    "the same while the game runs": (home("red blue:off", game=App("4", "red"), kodi=DOZING), "y", {}, "stop game, stop kodi, start game 1", 0, ""),
+    "the claim has no room for the sleeping pad": (home("red blue:off", game=stopped(), kodi=DOZING), None, {}, "start game 1", 0, WITHOUT),
+    "the sleeping pad is in another room": (home("red blue:off:attic", **DOZE), None, {}, "start game 1", 0, WITHOUT),
+    "its holder is in another namespace": (home("red blue:off", game=stopped("4"), kodi=App("blue", "blue", namespace="tv")), None, {}, "start game 1", 0, WITHOUT),
+    "its holder is a Job": (home("red blue:off", game=stopped("4"), kodi=App("blue", "blue", kind="Job")), None, {}, "start game 1", 0, WITHOUT),
+    "its holder would lose its volumes": (home("red blue:off", game=stopped("4"), kodi=App("blue", "blue", **DELETES)), None, {}, "start game 1", 0, WITHOUT),
+    "its holder has an owner": (home("red blue:off", game=stopped("4"), kodi=App("blue", "blue", metadata=OWNED)), None, {}, "start game 1", 0, WITHOUT),
+    "its holder has an autoscaler": (home("red blue:off", **DOZE, autoscaled=["kodi"]), None, {}, "start game 1", 0, WITHOUT),
+    "its holder may not be stopped": (home("red blue:off", **DOZE, forbidden=["kodi"]), None, {}, "start game 1", 0, WITHOUT),
+    "only one of two holders may be stopped": (home("red blue:off green:off", **DOZE, doom=App("green", "green"), forbidden=["kodi"]), "y", {}, "stop doom, start game 1", 0, WITHOUT),
+    "a Job waits for the sleeping pad": (home("red blue:off", **DOZE, backup=App("blue", kind="Job")), None, {}, "start game 1", 0, WITHOUT),
+    "the running game may not be stopped for it": (home("red blue:off", game=App("4", "red", metadata=OWNED), kodi=DOZING), None, {}, "", 0, WITHOUT),
+    "a pad with a refused key is not asleep": (home("red blue:refused", **DOZE), None, {}, "start game 1", 0, r"\A(?!.*plays without)"),
+    "a sleeping remote is of no use": (home("red tv:off", game=stopped("4"), kodi=App("kiosk", "tv")), None, {}, "start game 1", 0, r"\A(?!.*plays without)"),
     "the user says no": (home("red blue", **FILM), "n", {}, "", 3, "Nothing was changed"),
     "a script without --yes": (home("red blue", **FILM), None, {}, "", 3, "Add --yes"),
     "a script with --yes": (home("red blue", **FILM), None, YES, "stop kodi, start game 1", 0, ""),
@@ -101,7 +119,7 @@ SWITCHES = {
     "the game sets nodeName": (home("red", game=stopped(pod={"nodeName": "den"}), kodi=App(has="red")), None, YES, "", 3, "nodeName"),
     "a Job waits": (home("red blue", **FILM, backup=JOB), None, YES, "", 3, "job games/backup waits.*--force"),
     "the same with --force": (home("red blue", **FILM, backup=JOB), None, YES | {"force": True}, "stop kodi, start game 1", 0, ""),
-    "an autoscaler": (home("red blue", **FILM, autoscaled=["kodi"]), None, YES, "", 3, "HorizontalPodAutoscaler auto.*--force"),
+    "an autoscaler": (home("red blue", **FILM, autoscaled=["kodi"]), None, YES, "", 3, "ScaledObject auto.*annotate scaledobject auto -n games .*paused=true\n.*--force"),
     "an owner": (home("red", game=stopped(), kodi=App(has="red", metadata=OWNED)), None, YES, "", 3, "set by the Game a"),
     "an owner with --force": (home("red", game=stopped(), kodi=App(has="red", metadata=OWNED)), None, YES | {"force": True}, "stop kodi, start game 1", 0, ""),
     "a StatefulSet that keeps its volumes": (home("red", game=stopped(), kodi=App(has="red", **KEEPS)), None, YES, "stop kodi, start game 1", 0, ""),
@@ -217,7 +235,7 @@ USES = {
     "it gets the pad in the drawer instead": (home("red blue:off", game=App("2", **DELETES), kodi=App(has="red")), "y", "", 0, RETAIN),
     "Kodi waits, and would lose its volumes": (home("red", game=App(has="red"), kodi=App(**DELETES)), "y", "", 3, RETAIN),
     "Kodi comes from Flux": (home("red", game=App(), kodi=App(has="red", metadata=FLUX)), "y", "stop game", 0, ""),
-    "Kodi has an autoscaler": (home("red", game=App(), kodi=App(has="red"), autoscaled=["kodi"]), "y", "", 3, "HorizontalPodAutoscaler"),
+    "Kodi has an autoscaler": (home("red", game=App(), kodi=App(has="red"), autoscaled=["kodi"]), "y", "", 3, "ScaledObject"),
     "only the pad in the drawer is free": (home("red blue:off", game=App("2"), kodi=App(has="red")), "y", "stop game", 0, "only what is off: blue"),
     "the user wants that pad": (home("red blue:off", game=App("2"), kodi=App(has="red")), "n", "", 0, ""),
     "a script gets that pad": (home("red blue:off", game=App("2"), kodi=App(has="red")), None, "", 0, "take turns"),

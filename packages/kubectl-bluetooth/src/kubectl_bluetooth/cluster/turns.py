@@ -6,6 +6,9 @@ import json
 import time
 from collections.abc import Callable, Sequence
 
+from ..model.forecast import turn as steps
+from ..model.forecast.forecast import Forecast
+from ..model.forecast.safety import Refusal
 from ..model.forecast.turn import (
     Move,
     Reserve,
@@ -18,11 +21,9 @@ from ..model.forecast.turn import (
     still_busy,
     stopped_by,
 )
-from ..model.managers import owner_of
 from ..model.programs import REPLICAS
 from ..model.snapshot import Snapshot, annotations_of
 from ..model.text import readable
-from ..model.volumes import volume_loss
 from ..model.workloads import Workload
 from ..problem import UNFINISHED, Problem
 from ..terminal import Terminal
@@ -33,34 +34,33 @@ from .kubectl import Kubectl, KubectlError, Object
 _STOP_TIMEOUT = 120  # seconds
 
 
-def data_loss(now: Snapshot, moves: Sequence[Move]) -> str:
-    """Return why the steps would delete volumes, and the remedy; empty if they would not.
+def refusal(kubectl: Kubectl, now: Snapshot, turn: Turn) -> Refusal | None:
+    """Return why a turn is not safe or would not last, counting the autoscalers too, or None."""
+    namespaces = dict.fromkeys(workload.namespace for workload in turn.scaled)
+    autoscalers = [item for namespace in namespaces for item in _autoscalers(kubectl, namespace)]
+    return steps.refusal(now, turn, autoscalers)
 
-    No option and no answer overrides this.
+
+def to_play(kubectl: Kubectl, now: Snapshot, found: Forecast) -> Turn:
+    """Return the steps that let a workload play, with the sleeping controllers that can be had.
+
+    A workload that only a sleeping controller concerns goes on running if the user may not stop it,
+    or if an autoscaler would start it again.
     """
-    loss = volume_loss(now, stopped_by(moves))
-    return f"{loss.text}\n    {loss.command}" if loss else ""
-
-
-def objection(kubectl: Kubectl, now: Snapshot, turn: Turn) -> str:
-    """Return why the steps would not give the workload its controllers, or an empty string.
-
-    A waiting workload that cannot be stopped would take them, or an owner or an autoscaler would
-    undo a step.
-    """
-    for rival in turn.unstoppable:
-        return (
-            f"{rival} waits for its controllers, and would take them first. Only a Deployment or a"
-            " StatefulSet can be stopped for it, so end that workload yourself."
-        )
-    for workload in turn.scaled:
-        item = now.workloads[workload]
-        if tool := owner_of(item) or _autoscaler_of(kubectl, item):
-            return (
-                f"The replicas of {workload} are set by {tool}, which would undo a switch. Change"
-                " them there."
-            )
-    return ""
+    needed = stopped_by(steps.to_play(now, found, spared=now.workloads).moves)
+    spared: set[Workload] = set()
+    while True:
+        turn = steps.to_play(now, found, spared=spared)
+        further = (move for move in turn.moves if isinstance(move, Stop))
+        refused = {
+            move.workload
+            for move in further
+            if move.workload not in needed
+            and why_not(kubectl, now, Turn(move.workload, [move], turn.outcome))
+        }
+        if not refused:
+            return turn
+        spared |= refused
 
 
 def try_rights(kubectl: Kubectl, now: Snapshot, turn: Turn) -> None:
@@ -75,12 +75,12 @@ def try_rights(kubectl: Kubectl, now: Snapshot, turn: Turn) -> None:
 
 
 def why_not(kubectl: Kubectl, now: Snapshot, turn: Turn) -> str:
-    """Return the `data_loss`, the `objection` or a right that the user lacks; empty if none."""
-    if loss := data_loss(now, turn.moves):
-        return loss
+    """Return the `refusal`, or else a right that the user lacks; empty if there is neither."""
     try:
+        if found := refusal(kubectl, now, turn):
+            return str(found)
         try_rights(kubectl, now, turn)
-        return objection(kubectl, now, turn)
+        return ""
     except KubectlError as error:
         return str(error)
 
@@ -103,8 +103,8 @@ def run(
 
     Raises Problem if a step would delete volumes or a workload does not end, and KubectlError.
     """
-    if loss := data_loss(now, moves):
-        raise Problem(loss, UNFINISHED)
+    if (found := steps.refusal_of(now, moves)) and found.is_final:
+        raise Problem(str(found), UNFINISHED)
     replaced: set[str] = set()
     for move in moves:
         match move:
@@ -167,20 +167,15 @@ def _wait(kubectl: Kubectl, terminal: Terminal, wait: Wait, timeout: int) -> Non
         time.sleep(rollout.INTERVAL)
 
 
-def _autoscaler_of(kubectl: Kubectl, item: Object) -> str:
-    """Name the autoscaler of a workload; empty if it has none, or the user may not list them."""
+def _autoscalers(kubectl: Kubectl, namespace: str) -> list[Object]:
+    """List the HorizontalPodAutoscalers of a namespace, or none if the user may not list them."""
     try:
-        place = _in_namespace_of(kubectl, Workload.of(item))
-        autoscalers = place.items("horizontalpodautoscalers.autoscaling")
+        place = kubectl.without_namespace().with_namespace(namespace)
+        return place.items("horizontalpodautoscalers.autoscaling")
     except KubectlError as error:
         if error.reason != "Forbidden":
             raise
-        return ""
-    for autoscaler in autoscalers:
-        target = autoscaler["spec"]["scaleTargetRef"]
-        if (target["kind"], target["name"]) == (item["kind"], item["metadata"]["name"]):
-            return f"the HorizontalPodAutoscaler {autoscaler['metadata']['name']}"
-    return ""
+        return []
 
 
 def _scale(kubectl: Kubectl, workload: Workload, replicas: int, *more: str) -> None:

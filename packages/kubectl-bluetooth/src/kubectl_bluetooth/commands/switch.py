@@ -12,7 +12,7 @@ from ..model.finding import Finding
 from ..model.forecast import handover
 from ..model.forecast.placement import command_to_keep
 from ..model.forecast.shortage import advice_without_missing
-from ..model.forecast.turn import Reserve, Restart, Start, Turn, notes, to_go_back, to_play
+from ..model.forecast.turn import Reserve, Restart, Start, Turn, notes, refusal_of, to_go_back
 from ..model.players import vacancies
 from ..model.programs import allocated_to, our_claims, program_of
 from ..model.snapshot import Snapshot
@@ -54,6 +54,8 @@ def switch(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     vacancy = _vacancy(now, turn)
     if turn.moves or not vacancy:
         steps.show_texts(terminal, [*map(str, turn.moves)], notes(now, turn))
+    for left in turn.left_asleep:
+        terminal.result(readable(str(left)))
     if vacancy:
         terminal.result(readable(f"{workload} has its controllers already. {vacancy.text}"))
         terminal.result(f"    {vacancy.command}")
@@ -92,11 +94,12 @@ def _plan(
         raise Problem("\n".join(filter(None, (*lines, _UNCHANGED))), UNFINISHED)
     if found.doubt:
         terminal.say(found.doubt)
-    turn = to_play(now, found)
-    if loss := turns.data_loss(now, turn.moves):
-        raise Problem(f"{loss}\n{_UNCHANGED}", UNFINISHED)
-    if not force and (objection := turns.objection(kubectl, now, turn)):
-        raise Problem(f"{objection} {_UNCHANGED} To switch anyway, add --force.", UNFINISHED)
+    turn = turns.to_play(kubectl, now, found)
+    if refused := turns.refusal(kubectl, now, turn):
+        if refused.is_final:
+            raise Problem(f"{refused}\n{_UNCHANGED}", UNFINISHED)
+        if not force:
+            raise Problem(f"{refused}\n{_UNCHANGED} To switch anyway, add --force.", UNFINISHED)
     turns.try_rights(kubectl, now, turn)
     return turn
 
@@ -157,8 +160,8 @@ def _offer_way_back(kubectl: Kubectl, terminal: Terminal, turn: Turn, options: O
         _print_way_back(terminal, turn)
         return
     now = read_cluster.read(kubectl, turn.workload.namespace)
-    if loss := turns.data_loss(now, moves):
-        terminal.say(loss)
+    if (refused := refusal_of(now, moves)) and refused.is_final:
+        terminal.say(str(refused))
         _print_way_back(terminal, turn)
         return
     is_new = turns.run(kubectl, terminal, now, moves, options.timeout)

@@ -77,7 +77,7 @@ def _takes_turns(
     Raises Problem if it is not, and could not start without these controllers.
     """
     workload = found.program.workload
-    turn = to_play(now, found)
+    turn = to_play(now, found, spared=now.workloads)
     if loss := volume_loss(now, [workload, *stopped_by(turn.moves)]):
         text = f"{in_use(found)} {loss.text}"
         if found.needs_holders:
@@ -85,9 +85,10 @@ def _takes_turns(
         terminal.say(readable(text))
         terminal.say(f"    {loss.command}")
         return False
-    if objection := turns.objection(kubectl, now, turn):
+    if refused := turns.refusal(kubectl, now, turn):
         if found.needs_holders:
-            raise _refusal(Finding("problem", f"{in_use(found)} {objection}"))
+            text = f"{in_use(found)} {refused.finding.text}"
+            raise _refusal(replace(refused.finding, text=text))
         return False
     terminal.say(readable(in_use(found)))
     if not found.program.replicas:

@@ -5,12 +5,15 @@ and a game asks for up to two gamepads. Alone, the game gets only a gamepad that
 gets both, and for that Kodi has to stop: Kodi is a "holder". A third workload that waits for the
 same gamepad has to stop too, because it would take the gamepad first: it is a "rival".
 
+A controller that is off but has no fault is "asleep". Nothing depends on its holder, so `best`
+leaves it running. `with_sleeping` adds such holders, for a user who wants to play now.
+
 `allocation` imitates the scheduler. `shortage` and `placement` word the reasons.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from ..claims.selector_mismatch import reserved
@@ -62,6 +65,15 @@ class Forecast:
     gains: Sequence[Gain] = ()
     # A sentence that says why the outcomes are only a guess. Usually empty.
     doubt: str = ""
+    # The search that has found the outcomes. None if they are not to be trusted.
+    search: _Search | None = field(default=None, repr=False, compare=False)
+
+    def with_sleeping(self, may_stop: Callable[[Workload], bool]) -> Outcome:
+        """Return `best`, extended by the sleeping controllers for which the claim has room.
+
+        Their holders have to be on the same node and in the same namespace, and pass `may_stop`.
+        """
+        return self.search.with_sleeping(self.best, may_stop) if self.search else self.best
 
     @property
     def needs_holders(self) -> bool:
@@ -107,7 +119,7 @@ def forecast(cluster: Snapshot, program: Program, instead: Object | None = None)
         return Forecast(program, has, alone, best, bypass, gains, _doubt(demand.unmodelled))
     obstacle = bypass or next(search.obstacles(best), None)
     doubt = "" if obstacle else _doubt_about_policy(cluster, program, instead)
-    return Forecast(program, has, alone, best, obstacle, gains, doubt)
+    return Forecast(program, has, alone, best, obstacle, gains, doubt, None if obstacle else search)
 
 
 def _doubt_about_policy(cluster: Snapshot, program: Program, instead: Object | None) -> str:
@@ -168,9 +180,34 @@ class _Search:
             for node in self._demand.nodes
         }
         nodes = sorted(choices, key=lambda node: self._rank(node, choices[node]), reverse=True)
-        if not nodes or not (pods := self._pods(nodes[0], choices[nodes[0]])):
+        return self._outcome_on(nodes, choices[nodes[0]]) if nodes else Outcome()
+
+    def with_sleeping(self, best: Outcome, may_stop: Callable[[Workload], bool]) -> Outcome:
+        """Return `best` with further holders, each of which adds a controller without a fault."""
+        if not best.by_node:
+            return best
+        node = next(iter(best.by_node))
+        near = {
+            user
+            for controller in self._cluster.controllers
+            if controller.node == node
+            for user in self._users.get(controller.name, ())
+            if user.namespace == self._program.workload.namespace and may_stop(user)
+        }
+        optional = sorted(near - set(best.holders))
+        try:
+            stopped = _fewest(
+                [*best.holders, *optional], optional, lambda some: self._worth(node, some)
+            )
+            is_better = self._worth(node, stopped) > self._worth(node, best.holders)
+            return self._outcome_on(list(best.by_node), stopped) if is_better else best
+        except TooManyChoicesError:
+            return best
+
+    def _outcome_on(self, nodes: Sequence[str], stopped: Sequence[Workload]) -> Outcome:
+        """Return the outcome on the first of some nodes, after these workloads have stopped."""
+        if not (pods := self._pods(nodes[0], stopped)):
             return Outcome()
-        stopped = choices[nodes[0]]
         controllers = taken(*pods)
         holders = {
             holder: [found for found in controllers if holder in self._users[found.name]]
@@ -237,7 +274,7 @@ class _Search:
     def _fewest_holders(self, node: str) -> list[Workload]:
         """Return the workloads that have to stop for the best result on a node, and no others.
 
-        A further controller that is off is no reason to end a program.
+        A further controller that is off does not count here.
         """
 
         def worth(stopped: Collection[Workload]) -> tuple[int, int, bool]:
@@ -245,13 +282,9 @@ class _Search:
             return pods, on, healthy > 0
 
         stopped = sorted({user for users in self._users.values() for user in users})
-        most = worth(stopped)
         # A workload that would lose its volumes cannot be stopped, so it is spared first.
-        for spared in sorted(stopped, key=lambda user: not loses_volumes(self._cluster, user)):
-            others = [workload for workload in stopped if workload != spared]
-            if worth(others) >= most:
-                stopped = others
-        return stopped
+        order = sorted(stopped, key=lambda user: not loses_volumes(self._cluster, user))
+        return _fewest(stopped, order, worth)
 
     def _users_of(self, controller: Controller) -> set[Workload] | None:
         """Return the other workloads that keep a controller, or None if one cannot be stopped."""
@@ -286,6 +319,20 @@ class _Search:
                 if any(controller in mine for controller in wanted) and demand.pods(node, free, 1):
                     yield program.workload
                     break
+
+
+def _fewest(
+    stopped: Sequence[Workload],
+    optional: Sequence[Workload],
+    worth: Callable[[Collection[Workload]], tuple[int, ...]],
+) -> list[Workload]:
+    """Return `stopped` without the `optional` workloads whose stop adds nothing to its `worth`."""
+    most = worth(stopped)
+    for spared in optional:
+        others = [workload for workload in stopped if workload != spared]
+        if worth(others) >= most:
+            stopped = others
+    return list(stopped)
 
 
 def _is_waiting(cluster: Snapshot, program: Program) -> bool:

@@ -5,14 +5,18 @@ The plugin carries them out with kubectl, and the web page with its own client.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
+from ..finding import Finding
 from ..managers import manager_of
+from ..objects import Object
 from ..programs import Program
 from ..snapshot import Controller, Snapshot
 from ..workloads import Workload
 from .forecast import Forecast, Outcome
+from .matching import wants
+from .safety import Refusal, refusal_to_scale
 
 _AT_START = "because a pod gets its controllers when it starts"
 _WAITS = "which waits for a controller"
@@ -104,6 +108,19 @@ Move = Stop | Wait | Start | Restart | Reserve
 
 
 @dataclass(frozen=True)
+class LeftAsleep:
+    """A sleeping controller that suits a workload, but stays with other workloads."""
+
+    controller: Controller
+    # Empty if the user may not read the workload that has it.
+    holders: Sequence[Workload]
+
+    def __str__(self) -> str:
+        holders = " and ".join(map(str, self.holders)) or f"the claim {self.controller.claim}"
+        return f"It plays without {self.controller}, which is off and stays with {holders}."
+
+
+@dataclass(frozen=True)
 class Turn:
     """The steps that give a workload its controllers."""
 
@@ -112,6 +129,8 @@ class Turn:
     outcome: Outcome
     # The waiting workloads that would take the controllers, and that cannot be stopped.
     unstoppable: Sequence[Workload] = ()
+    # The sleeping controllers that it plays without. Only `to_play` lists them.
+    left_asleep: Sequence[LeftAsleep] = ()
 
     @property
     def stopped_others(self) -> list[Workload]:
@@ -135,13 +154,70 @@ def stopped_by(moves: Sequence[Move]) -> list[Workload]:
     return [move.workload for move in moves if isinstance(move, Stop)]
 
 
-def to_play(cluster: Snapshot, found: Forecast, *, may_patch: bool = True) -> Turn:
+def refusal_of(
+    cluster: Snapshot, moves: Sequence[Move], autoscalers: Iterable[Object] = ()
+) -> Refusal | None:
+    """Return why some steps are not safe, or would not last, or else None."""
+    starts = {move.workload: move.replicas for move in moves if isinstance(move, Start)}
+    stops = dict.fromkeys(stopped_by(moves), 0)
+    return refusal_to_scale(cluster, stops, autoscalers) or refusal_to_scale(
+        cluster, starts, autoscalers
+    )
+
+
+def refusal(cluster: Snapshot, turn: Turn, autoscalers: Iterable[Object] = ()) -> Refusal | None:
+    """Return why a turn is not safe, or would not give the workload its controllers, or None.
+
+    `autoscalers` are the known HorizontalPodAutoscalers.
+    """
+    if found := refusal_of(cluster, turn.moves, autoscalers):
+        return found
+    for rival in turn.unstoppable:
+        text = (
+            f"{rival} waits for its controllers, and would take them first. Only a Deployment or a"
+            " StatefulSet can be stopped for it, so end that workload yourself."
+        )
+        return Refusal("rival", rival, Finding("problem", text))
+    return None
+
+
+def to_play(
+    cluster: Snapshot, found: Forecast, *, may_patch: bool = True, spared: Collection[Workload] = ()
+) -> Turn:
     """Return the steps that give a workload its best controllers, whoever has them now.
 
-    Without `may_patch`, the workload is restarted by changing its replicas.
+    The steps also stop the holders of sleeping controllers, unless that would lead to a `refusal`,
+    or would scale one of the `spared` workloads. Without `may_patch`, the workload is restarted by
+    changing its replicas.
     """
-    restarts = bool(found.best.holders or found.gains)
-    return _turn(cluster, found, found.best, restarts=restarts, may_patch=may_patch)
+
+    def turn_for(outcome: Outcome) -> Turn:
+        restarts = bool(outcome.holders or found.gains)
+        return _turn(cluster, found, outcome, restarts=restarts, may_patch=may_patch)
+
+    def may_stop(workload: Workload) -> bool:
+        is_allowed = workload not in spared and cluster.can_stop(workload)
+        return is_allowed and not refusal_to_scale(cluster, {workload: 0})
+
+    turn = turn_for(found.best)
+    fuller = turn_for(found.with_sleeping(may_stop))
+    further = set(stopped_by(fuller.moves)) - set(stopped_by(turn.moves))
+    if all(map(may_stop, further)) and set(fuller.unstoppable) <= set(turn.unstoppable):
+        turn = fuller
+    return replace(turn, left_asleep=list(_left_asleep(cluster, found, turn)))
+
+
+def _left_asleep(cluster: Snapshot, found: Forecast, turn: Turn) -> Iterator[LeftAsleep]:
+    """Yield the sleeping controllers that suit a workload, and that the steps leave with others."""
+    for controller in cluster.controllers:
+        is_asleep = not controller.is_on and not cluster.fault_of(controller)
+        is_own = controller in found.has or controller in turn.outcome.controllers
+        if not is_asleep or is_own or not controller.claim:
+            continue
+        keepers = cluster.keepers(controller, turn.workload)
+        holders = sorted((keepers or set()) - {turn.workload, *stopped_by(turn.moves)})
+        if (holders or keepers is None) and wants(cluster, found.program, controller):
+            yield LeftAsleep(controller, holders)
 
 
 def to_restart(cluster: Snapshot, found: Forecast, *, may_patch: bool = True) -> Turn:
@@ -187,7 +263,7 @@ def _turn(
     if restarts and (outcome.holders or not (may_patch and _is_released_by_restart(program))):
         stopped[workload] = _AT_START if found.has else _WAITS
     for holder, share in outcome.holders.items():
-        stopped[holder] = f"which has {', '.join(map(str, share))}"
+        stopped[holder] = f"which has {', '.join(map(_with_state, share))}"
     moves: list[Move] = [
         Stop(other, cluster.workloads[other]["spec"]["replicas"], why)
         for other, why in stopped.items()
@@ -207,6 +283,10 @@ def _turn(
     releases = bool(outcome.holders) or (restarts and bool(found.has))
     unstoppable = [rival for rival in outcome.rivals if releases and rival not in stopped]
     return Turn(workload, moves, outcome, unstoppable)
+
+
+def _with_state(controller: Controller) -> str:
+    return str(controller) if controller.is_on else f"the sleeping {controller}"
 
 
 def _is_released_by_restart(program: Program) -> bool:
@@ -247,7 +327,7 @@ def revived(cluster: Snapshot, wait: Wait) -> list[Workload]:
 
 
 def notes(cluster: Snapshot, turn: Turn) -> Iterator[str]:
-    """Yield what the user should know before the steps: other nodes, and tools that undo them."""
+    """Yield what the user should know before the steps, such as a tool that undoes them."""
     nodes = list(turn.outcome.by_node)
     if len(nodes) > 1 and any(isinstance(move, Start | Restart) for move in turn.moves):
         yield (

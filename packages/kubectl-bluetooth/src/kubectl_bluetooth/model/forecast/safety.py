@@ -1,0 +1,118 @@
+"""Decides whether a change to the replicas of a workload is safe, and will really happen.
+
+Every command, every printed `kubectl scale` and the web page ask `refusal_to_scale`, most of them
+through `turn.refusal`. `model.replacement` says whether a restart will happen.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Literal, NamedTuple
+
+from ..finding import Finding
+from ..managers import owner_of
+from ..objects import Object
+from ..snapshot import Snapshot
+from ..volumes import volume_loss
+from ..workloads import Workload
+
+
+class Refusal(NamedTuple):
+    """A reason not to carry out some steps."""
+
+    # "volumes": a stop would delete them. "stuck": Kubernetes would not carry a step out.
+    # "undone": an owner or an autoscaler would undo a step. "rival": a waiting workload that cannot
+    # be stopped would take the controllers.
+    cause: Literal["volumes", "stuck", "undone", "rival"]
+    # The workload that is the cause.
+    workload: Workload
+    finding: Finding
+
+    def __str__(self) -> str:
+        return "\n    ".join(filter(None, (self.finding.text, self.finding.command)))
+
+    @property
+    def is_final(self) -> bool:
+        """Whether no option and no answer overrides the refusal."""
+        return self.cause == "volumes"
+
+
+def refusal_to_scale(
+    cluster: Snapshot, replicas: Mapping[Workload, int], autoscalers: Iterable[Object] = ()
+) -> Refusal | None:
+    """Return why some workloads must not get these numbers of replicas, or None if they may.
+
+    A final refusal takes precedence. `autoscalers` are the known HorizontalPodAutoscalers.
+    """
+    found = (
+        refusal
+        for workload, number in replicas.items()
+        if workload in cluster.workloads
+        for refusal in _refusals(cluster, workload, number, autoscalers)
+    )
+    return max(found, key=lambda refusal: refusal.is_final, default=None)
+
+
+def _refusals(
+    cluster: Snapshot, workload: Workload, replicas: int, autoscalers: Iterable[Object]
+) -> Iterator[Refusal]:
+    item = cluster.workloads[workload]
+    is_down = replicas < item["spec"].get("replicas", 0)
+    if is_down and (loss := volume_loss(cluster, [workload])):
+        yield Refusal("volumes", workload, loss)
+    if is_down and _cannot_scale_down(item):
+        text = (
+            f"Kubernetes does not scale {workload} down while several of its pods are not Ready."
+            " Repair them first:"
+        )
+        command = f"kubectl describe {workload.arguments}"
+        yield Refusal("stuck", workload, Finding("problem", text, command))
+    if replicas and "deletionTimestamp" in item["metadata"]:
+        text = f"{workload} is being deleted, so Kubernetes starts no pod for it."
+        yield Refusal("stuck", workload, Finding("problem", text))
+    if owner := owner_of(item):
+        yield _undone(workload, owner, "Change them there.")
+    for autoscaler in autoscalers:
+        yield from _by_autoscaler(workload, autoscaler)
+
+
+def _cannot_scale_down(item: Object) -> bool:
+    """Return whether a StatefulSet would keep its pods although it has fewer replicas.
+
+    It ends the last pod first, and ends a pod that is not Ready only if all pods before it are
+    (processCondemned in Kubernetes, pkg/controller/statefulset/stateful_set_control.go).
+    """
+    status = item.get("status", {})
+    is_ordered = (
+        item["kind"] == "StatefulSet" and item["spec"].get("podManagementPolicy") != "Parallel"
+    )
+    return is_ordered and status.get("replicas", 0) - status.get("readyReplicas", 0) > 1
+
+
+def _by_autoscaler(workload: Workload, autoscaler: Object) -> Iterator[Refusal]:
+    """Yield a refusal if an autoscaler, or its owner, would start a stopped workload again.
+
+    An autoscaler leaves a workload without replicas alone, unless its own minimum is zero
+    (reconcileAutoscaler in Kubernetes, pkg/controller/podautoscaler/horizontal.go).
+    """
+    metadata = autoscaler["metadata"]
+    target = autoscaler["spec"]["scaleTargetRef"]
+    if Workload(metadata["namespace"], target["kind"].lower(), target["name"]) != workload:
+        return
+    owner = owner_of(autoscaler)
+    if owner.startswith("the ScaledObject "):
+        command = (
+            f"kubectl annotate scaledobject {owner.rpartition(' ')[2]} -n {workload.namespace}"
+            " autoscaling.keda.sh/paused=true"
+        )
+        yield _undone(workload, owner, "Pause it:", command)
+    elif owner:
+        yield _undone(workload, owner, "Change them there.")
+    elif not autoscaler["spec"].get("minReplicas", 1):
+        name = f"the HorizontalPodAutoscaler {metadata['name']}"
+        yield _undone(workload, name, "Set its minReplicas to 1.")
+
+
+def _undone(workload: Workload, tool: str, remedy: str, command: str = "") -> Refusal:
+    text = f"The replicas of {workload} are set by {tool}, which would undo a switch. {remedy}"
+    return Refusal("undone", workload, Finding("problem", text, command))

@@ -12,7 +12,8 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any
 
-from kubectl_bluetooth.model.claims.template import Requirements, template
+from kubectl_bluetooth.model.claims.selection import Selection
+from kubectl_bluetooth.model.claims.template import template
 from kubectl_bluetooth.model.objects import GROUP, Peripheral, address_of
 from kubectl_bluetooth.model.snapshot import Snapshot, key_of, results
 from kubectl_bluetooth.model.workloads import Workload
@@ -212,7 +213,7 @@ class Household:
     def _add_program(self, name: str) -> None:
         dice = self.dice
         wish = self.wishes[name] = dice.choice(_WISHES)
-        made = template(Workload(self.name, "deployment", name), self._requirements(wish))
+        made = self._template(Workload(self.name, "deployment", name), wish)
         _write_by_hand(made["spec"]["spec"]["devices"], wish)
         field = "resourceClaimTemplateName"
         if "standing" in wish:
@@ -239,12 +240,14 @@ class Household:
         }
         self._api.create(self._deployments, {"metadata": {"name": name}, "spec": spec})
 
-    def _requirements(self, wish: str) -> Requirements:
+    def _template(self, workload: Workload, wish: str) -> Object:
         count = {"named": 1, "two": 2}.get(wish.split()[0], 0)
         chosen = self.dice.sample(sorted(self.pads), min(count, len(self.pads)))
-        named = [(Peripheral.parse({"metadata": {"name": name}}), False) for name in chosen]
+        controllers = [Peripheral.parse({"metadata": {"name": name}}) for name in chosen]
+        named = tuple(known.address for known in controllers)
         players = int(wish[-1]) if wish[-1].isdigit() else 0
-        return Requirements(named, players, "kiosk" if "kiosk" in wish else "")
+        selection = Selection(named, players, "kiosk" if "kiosk" in wish else "")
+        return template(workload, selection, controllers)
 
 
 def _write_by_hand(devices: Object, wish: str) -> None:

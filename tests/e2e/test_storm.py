@@ -17,7 +17,8 @@ import pytest
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
 from draplugin.kube import PODS, RESOURCECLAIMS
 from evdev import ecodes
-from kubectl_bluetooth.model.claims.template import Requirements, devices_for
+from kubectl_bluetooth.model.claims.selection import Selection
+from kubectl_bluetooth.model.claims.template import devices_for
 
 from harness.bluetooth import inputs
 from harness.bluetooth.controllers import Modelled
@@ -291,7 +292,7 @@ async def test_each_press_reaches_its_own_pod_and_player_exactly_once(system, cl
         claim = neighbour.claim_manifest({"wakePress": False}, "neighbour")
         await storm.start_pod("neighbour", neighbour, claim, 1)
         claim = first.claim_manifest(name="game")
-        claim["spec"]["devices"] = devices_for(Requirements(players=4, by_switching_on=True))
+        claim["spec"]["devices"] = devices_for(Selection(players=4))
         await storm.start_pod("game", first, claim, 4)
         for pad in storm.players:
             await storm.press(pad)

@@ -2,6 +2,7 @@
 
 import pytest
 from kubectl_bluetooth.commands.use.command import Options
+from kubectl_bluetooth.model.claims.selection import Selection
 from kubectl_bluetooth.model.variables import SDL
 
 from tools.compatibility.samples.workloads import CASES, run_use
@@ -13,8 +14,10 @@ def program_in(objects):
     return objects[0]["spec"]["template"]["spec"]["containers"][1]
 
 
-def use(objects, **options):
-    return run_use(objects, Options("deployment/program", force=True, **options))
+def use(objects, undo=False, container="", **selected):
+    selection = Selection(**selected)
+    options = Options("deployment/program", selection, undo=undo, container=container, force=True)
+    return run_use(objects, options)
 
 
 def variables(objects):

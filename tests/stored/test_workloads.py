@@ -59,7 +59,9 @@ def test_undo_restores_the_workload_and_deletes_everything_else(objects, name):
 
 @each_sample
 def test_a_second_use_replaces_the_template_and_undo_deletes_both(objects, name):
-    changed = run_use(objects, replace(CASES[name].options, players=3))
+    options = CASES[name].options
+    selection = replace(options.selection, players=3)
+    changed = run_use(objects, replace(options, selection=selection))
     templates = (item for item in changed if item["kind"] == "ResourceClaimTemplate")
     (added,) = (item for item in templates if item not in objects)
     assert added["metadata"]["name"] in json.dumps(changed[0])

@@ -31,6 +31,6 @@ spec:
         - opaque:
             driver: bluetooth.liken.sh
             parameters:
-              # The gamepads that are on when the pod starts are the first players, from the one that was paired first.
-              order: paired
+              # A gamepad gets the lowest free player number at its first press.
+              order: switchedOn
               lights: {player: 1}

@@ -16,6 +16,7 @@ from unittest import mock
 from kubectl_bluetooth.cluster import rollout
 from kubectl_bluetooth.cluster.kubectl import Kubectl, Object
 from kubectl_bluetooth.commands.use.command import Options, use
+from kubectl_bluetooth.model.claims.selection import Selection
 
 from ..values import CLAIM, api_objects
 from .files import write_json
@@ -73,28 +74,40 @@ _OF_HELM = {"meta.helm.sh/release-name": "kodi"}
 CASES = {
     "use-deployment": Case(
         _workload("Deployment", "retroarch", _ROLLING),
-        Options("deployment/retroarch", ["Sofa Pad"], players=2, container="program", force=True),
+        Options(
+            "deployment/retroarch",
+            Selection(("Sofa Pad",), players=2),
+            container="program",
+            force=True,
+        ),
     ),
     # A workload of Helm gets annotations instead of a claim.
     "use-helm": Case(
         _workload("Deployment", "kodi", _ROLLING, annotations=_OF_HELM),
-        Options("deployment/kodi", preset="kiosk", container="program", force=True),
+        Options("deployment/kodi", Selection(preset="kiosk"), container="program", force=True),
     ),
     "use-statefulset": Case(
         _workload("StatefulSet", _LONG_NAME, {"updateStrategy": {"type": "RollingUpdate"}}),
-        Options(f"statefulset/{_LONG_NAME}", wake_press=False, force=True),
+        Options(
+            f"statefulset/{_LONG_NAME}", Selection(wake_press=False), container="proxy", force=True
+        ),
     ),
     "use-mounts": Case(
         _with_mounts(_workload("Deployment", "program", _ROLLING)),
-        Options("deployment/program", players=2, force=True, remove_mounts=True),
+        Options("deployment/program", Selection(players=2), force=True, remove_mounts=True),
     ),
     "use-hidraw": Case(
         _workload("Deployment", "emulator", _ROLLING),
-        Options("deployment/emulator", players=2, container="program", force=True, hidraw=True),
+        Options(
+            "deployment/emulator",
+            Selection(players=2, hidraw=True),
+            container="program",
+            force=True,
+        ),
     ),
     "use-privileged": Case(
         _privileged(_workload("Deployment", "program", _ROLLING)),
-        Options("deployment/program", players=2, force=True),
+        Options("deployment/program", Selection(players=2), force=True),
     ),
 }
 

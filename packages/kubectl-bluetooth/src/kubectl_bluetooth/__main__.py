@@ -16,7 +16,7 @@ from .arguments import parser
 from .arguments.workloads import parameters
 from .cluster.kubectl import Kubectl, KubectlError
 from .model.text import without_controls
-from .problem import FAILED, INTERRUPTED, OK, USAGE, Problem
+from .problem import FAILED, INTERRUPTED, OK, Problem
 from .terminal import WAITING, Terminal, printed_commands
 
 
@@ -47,11 +47,8 @@ def run(options: argparse.Namespace) -> int:
             return pair(
                 kubectl, terminal, Options(**{name: getattr(options, name) for name in names})
             )
-        case "use":
-            from .commands.use import command
-
-            given = {field.name: getattr(options, field.name) for field in fields(command.Options)}
-            return command.use(kubectl, terminal, command.Options(**given))
+        case "use" | "claim":
+            return _run_for_claims(options, kubectl, terminal)
         case "switch":
             from .commands import switch
 
@@ -66,7 +63,7 @@ def run(options: argparse.Namespace) -> int:
             from .commands.player import set_player
 
             return set_player(kubectl, terminal, options.device, options.number)
-        case "list" | "watch" | "unpair" | "block" | "unblock" | "disconnect" | "rename" | "claim":
+        case "list" | "watch" | "unpair" | "block" | "unblock" | "disconnect" | "rename":
             return _run_for_devices(options, kubectl, terminal)
         case "invite" | "logins" | "revoke":
             return _run_for_logins(options, kubectl, terminal)
@@ -83,11 +80,26 @@ def run(options: argparse.Namespace) -> int:
             return doctor(kubectl, terminal, options.output, shows_all=options.shows_all)
 
 
-def _run_for_devices(options: argparse.Namespace, kubectl: Kubectl, terminal: Terminal) -> int:
-    if options.command == "claim" and "hidraw" in options.discovery:
-        from .model.claims.hidraw_parameters import WARNINGS
+def _run_for_claims(options: argparse.Namespace, kubectl: Kubectl, terminal: Terminal) -> int:
+    from .model.claims.selection import Selection
 
-        terminal.say("\n".join(WARNINGS))
+    given = {name: value for name, value in vars(options).items() if value is not None}
+    chosen = {field.name: given[field.name] for field in fields(Selection) if field.name in given}
+    if options.command == "claim":
+        from .commands import claim
+
+        selection = Selection((options.device,) if options.device else (), **chosen)
+        more = (parameters(options), options.name, options.template, options.output)
+        return claim.print_claim(kubectl, terminal, claim.Options(selection, *more))
+    from .commands.use import command
+
+    given["selection"] = Selection(tuple(options.devices), **chosen)
+    given["stated"] = frozenset({"device_class", "end_after"} & given.keys())
+    settings = {field.name: given[field.name] for field in fields(command.Options)}
+    return command.use(kubectl, terminal, command.Options(**settings))
+
+
+def _run_for_devices(options: argparse.Namespace, kubectl: Kubectl, terminal: Terminal) -> int:
     match options.command:
         case "list":
             from .commands.listing import list_peripherals
@@ -109,25 +121,10 @@ def _run_for_devices(options: argparse.Namespace, kubectl: Kubectl, terminal: Te
             from .commands.disconnect import disconnect
 
             return disconnect(kubectl, terminal, options.device)
-        case "rename":
+        case _:
             from .commands.rename import rename
 
             return rename(kubectl, terminal, options.device, options.name, options.yes)
-        case "claim" if options.preset or options.players:
-            from .commands.claim import preset
-
-            given = {field.name: getattr(options, field.name) for field in fields(preset.Options)}
-            chosen = preset.Options(**given)
-            return preset.print_claim(kubectl, terminal, chosen, parameters(options))
-        case "claim" if not options.device:
-            raise Problem("Name a device, or add --preset or --players for any that fits.", USAGE)
-        case _:
-            from .commands.claim.device import print_claim
-
-            arguments = (options.device, options.name, options.template, options.output)
-            return print_claim(
-                kubectl, terminal, *arguments, parameters(options), options.device_class
-            )
 
 
 def _run_for_keys(options: argparse.Namespace, kubectl: Kubectl, terminal: Terminal) -> int:

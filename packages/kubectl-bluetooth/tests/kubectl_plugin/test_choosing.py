@@ -9,12 +9,13 @@ import yaml
 from kubectl_bluetooth import __main__, problem
 from kubectl_bluetooth.cluster.kubectl import Event
 from kubectl_bluetooth.cluster.lookup import find
-from kubectl_bluetooth.commands.claim.device import print_claim
+from kubectl_bluetooth.commands import claim
 from kubectl_bluetooth.commands.listing import list_peripherals
 from kubectl_bluetooth.commands.pair.command import Options, pair
 from kubectl_bluetooth.commands.rename import rename
 from kubectl_bluetooth.commands.unpair.command import unpair
-from kubectl_bluetooth.model.claims.single_claim import claim
+from kubectl_bluetooth.model.claims.selection import Selection
+from kubectl_bluetooth.model.claims.single_claim import request_name
 from kubectl_bluetooth.model.objects import PERIPHERALS, Peripheral
 from kubectl_bluetooth.terminal import Terminal
 from kubectl_bluetooth.terminal.printed_commands import runnable
@@ -39,7 +40,7 @@ from .test_peripherals import NAME, PAD, READY, changed
 )
 def test_only_a_name_that_tells_devices_apart_names_the_claim_alone(label, has_alias, name):
     device = replace(Peripheral.parse(READY), label=label, alias=label * has_alias)
-    assert claim(device)["metadata"]["name"] == name
+    assert request_name(device) == name
 
 
 def cluster(*aliases):
@@ -103,7 +104,7 @@ def test_a_speaker_gets_a_claim_for_the_media_bus_of_its_radio(terminal, capsys)
         "get resourceslices": {"items": [{"spec": {"devices": devices}}]},
         "get deviceclasses": refused("NotFound"),
     }
-    print_claim(RecordedKubectl(answers), terminal, PAD, "", template=False, output="")
+    claim.print_claim(RecordedKubectl(answers), terminal, claim.Options(Selection((PAD,))))
     device_class, made = yaml.safe_load_all(capsys.readouterr().out)
     ((request,),) = made["spec"]["devices"].values()
     assert request["exactly"]["deviceClassName"] == device_class["metadata"]["name"]

@@ -3,7 +3,8 @@
 import pytest
 from kubectl_bluetooth.commands.use import fixed_paths, workload_patch
 from kubectl_bluetooth.commands.use.container_choice import container_of
-from kubectl_bluetooth.model.claims.template import Requirements, template
+from kubectl_bluetooth.model.claims.selection import Selection
+from kubectl_bluetooth.model.claims.template import template
 from kubectl_bluetooth.problem import Problem
 
 from .household import GAME
@@ -73,8 +74,8 @@ def test_the_patch_for_a_sidecar_changes_the_init_containers_and_keeps_their_ord
     ]
 
 
-ONE, FOUR = template(GAME, Requirements()), template(GAME, Requirements(players=4))
-JS0 = template(GAME, Requirements(js0=True))
+ONE, FOUR = template(GAME, Selection()), template(GAME, Selection(players=4))
+JS0 = template(GAME, Selection(js0=True))
 # The claim before and after, and whether a mount goes away -> a part of the notes.
 PATHS = {
     "nothing is taken away": (None, ONE, False, ""),

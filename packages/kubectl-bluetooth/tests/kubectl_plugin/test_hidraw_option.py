@@ -6,18 +6,16 @@ from unittest.mock import Mock
 import pytest
 import yaml
 from kubectl_bluetooth import __main__
-from kubectl_bluetooth.cluster.claim_output import to_text
 from kubectl_bluetooth.commands.use import command, hidraw_option
-from kubectl_bluetooth.model.claims import selection_change
+from kubectl_bluetooth.model.claims.printed_claim import for_device, with_parameters
 from kubectl_bluetooth.model.claims.selection import Selection
 from kubectl_bluetooth.model.claims.selector_mismatch import ATTRIBUTES, fits
-from kubectl_bluetooth.model.claims.single_claim import claim
-from kubectl_bluetooth.model.claims.template import Requirements, template
-from kubectl_bluetooth.model.programs import Program
+from kubectl_bluetooth.model.claims.template import template
 from kubectl_bluetooth.model.snapshot import Snapshot, devices_of
 from kubectl_bluetooth.problem import USAGE, Problem
 
 from .conftest import RecordedKubectl
+from .household import template_with
 from .test_peripherals import READY
 from .test_workloads import GAME, PAD, REMOTE
 
@@ -25,8 +23,8 @@ GAMEPAD = {"input": True, "inputKind": "gamepad", "connected": False, "address":
 OTHER_SONY = GAMEPAD | {"address": "A0:00:00:00:00:01", "hidraw": True}
 
 
-def with_hidraw(**requirements):
-    return template(GAME, Requirements(hidraw=True, **requirements))
+def with_hidraw(named=(), hidraw=True, **requirements):
+    return template_with(*named, hidraw=hidraw, **requirements)
 
 
 def blocks(manifest):
@@ -47,17 +45,18 @@ def slices(*devices):
     [
         ({}, ["pad"]),
         ({"preset": "kiosk", "players": 2}, ["pad"]),
-        ({"named": [(REMOTE, True), (PAD, True)]}, ["pad-1"]),
-        ({"named": [(PAD, True)], "players": 1}, [f"controller-{PAD.name}", "pad"]),
+        ({"named": [REMOTE, PAD]}, ["pad-1"]),
+        ({"named": [PAD], "players": 1}, [f"controller-{PAD.name}", "pad"]),
     ],
 )
 def test_only_gamepads_get_the_word_and_only_with_the_option(requirements, with_word):
-    before = blocks(template(GAME, Requirements(**requirements)))
+    before = blocks(with_hidraw(hidraw=False, **requirements))
     after = blocks(with_hidraw(**requirements))
     assert "hidraw" not in str(before)
     assert [name for name in after if after[name] != before[name]] == with_word
     for name in with_word:
         assert after[name] == before[name] | {
+            "order": before[name]["order"].replace("switchedOn", "paired"),
             "discovery": ["udev", "names", "joydev", "hidraw"],
             "inputs": ["joystick", "key", "keyboard", "accelerometer", "touchpad"],
             "axes": {},
@@ -71,8 +70,8 @@ def test_only_gamepads_get_the_word_and_only_with_the_option(requirements, with_
         ("reader", {}, "--preset reader only lets it read"),
         ("reader", {"players": 2}, "--preset reader only lets it read"),
         ("kiosk", {}, "Leave out the preset, or add --players"),
-        ("kiosk", {"named": [(PAD, True)]}, "Leave out the preset"),
-        ("", {"named": [(REMOTE, True)]}, "Name a DualSense"),
+        ("kiosk", {"named": [PAD]}, "Leave out the preset"),
+        ("", {"named": [REMOTE]}, "Name a DualSense"),
     ],
 )
 def test_the_option_is_refused_without_a_gamepad_for_a_game(preset, requirements, advice):
@@ -85,7 +84,9 @@ def test_the_option_is_refused_without_a_gamepad_for_a_game(preset, requirements
 def test_the_option_is_refused_where_no_controller_is_given(option):
     with pytest.raises(Problem, match="needs only the workload"):
         command.use(
-            Mock(), Mock(), command.Options("deployment/game", hidraw=True, **{option: True})
+            Mock(),
+            Mock(),
+            command.Options("deployment/game", Selection(hidraw=True), **{option: True}),
         )
 
 
@@ -94,17 +95,17 @@ def test_the_option_is_refused_where_no_controller_is_given(option):
     [
         ([GAMEPAD], [], True),
         ([GAMEPAD, OTHER_SONY], [], False),
-        ([GAMEPAD, OTHER_SONY], [(PAD, False)], True),
-        ([GAMEPAD | {"hidraw": True}], [(PAD, False)], False),
+        ([GAMEPAD, OTHER_SONY], [PAD], True),
+        ([GAMEPAD | {"hidraw": True}], [PAD], False),
     ],
 )
 def test_the_notes_warn_and_say_if_no_selected_device_has_the_attribute(devices, named, is_missing):
     cluster = Snapshot(slices=slices(*devices))
-    text = " ".join(hidraw_option.notes(cluster, with_hidraw(named=named)))
+    text = " ".join(hidraw_option.notes(cluster, with_hidraw(named, by_name=False)))
     assert "SDL orders the players itself" in text
     assert "No real gamepad has confirmed" in text
     assert ("None of the selected controllers" in text) is is_missing
-    assert list(hidraw_option.notes(cluster, template(GAME, Requirements(named)))) == []
+    assert list(hidraw_option.notes(cluster, template_with(*named))) == []
 
 
 def test_nothing_is_said_about_devices_that_the_user_may_not_read():
@@ -116,14 +117,11 @@ def test_the_page_does_not_rule_out_a_selector_for_the_attribute():
     assert fits([f"has({ATTRIBUTES}.hidraw)"], controller.attributes)
 
 
-def test_the_option_is_read_back_and_its_loss_is_announced():
+def test_the_option_is_read_back():
     before = Selection.of(with_hidraw(players=2))
     after = replace(before, hidraw=False)
     assert before.command(GAME).endswith("--players 2 --hidraw")
-    assert after == Selection.of(template(GAME, Requirements(players=2)))
-    (note,) = selection_change.comparison(Snapshot(), Program(GAME), before, after)
-    assert "Without --hidraw it loses" in note
-    assert list(selection_change.comparison(Snapshot(), Program(GAME), before, before)) == []
+    assert after == Selection.of(template(GAME, Selection(players=2)))
 
 
 @pytest.mark.parametrize("words", [PAD.address, "--players 2"])
@@ -139,5 +137,5 @@ def test_claim_chooses_parameters_that_fit_and_warns(words, monkeypatch, capsys)
 
 
 def test_a_claim_for_all_input_is_not_narrowed():
-    manifest = claim(replace(PAD, inputs=()), more={"discovery": ["hidraw"]})
-    assert "inputs" not in to_text(manifest)
+    devices = for_device(replace(PAD, inputs=(), input_kind=""), Selection())
+    assert "inputs" not in str(with_parameters(devices, {"discovery": ["hidraw"]}))

@@ -2,7 +2,8 @@
 
 import pytest
 from kubectl_bluetooth.commands.use import environment
-from kubectl_bluetooth.model.claims.template import Requirements, template
+from kubectl_bluetooth.model.claims.selection import Selection
+from kubectl_bluetooth.model.claims.template import template
 from kubectl_bluetooth.model.diagnosis import privilege
 from kubectl_bluetooth.model.diagnosis.privilege import HIDAPI
 from kubectl_bluetooth.model.programs import Program
@@ -33,7 +34,7 @@ def test_a_value_from_a_config_map_belongs_to_the_user(answer, is_set):
 
 OWN_CLAIM = {"requests": [{"name": "a", "exactly": {"deviceClassName": "bluetooth-input"}}]}
 GAMEPADS, WITH_HIDRAW, REMOTE = (
-    devices_of(template(GAME, Requirements(**wish)))
+    devices_of(template(GAME, Selection(**wish)))
     for wish in ({}, {"hidraw": True}, {"preset": "kiosk"})
 )
 MARKED = {"annotations": {SDL.annotation: "game"}}

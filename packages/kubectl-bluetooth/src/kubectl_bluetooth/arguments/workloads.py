@@ -28,11 +28,11 @@ def add_use_options(command: argparse.ArgumentParser) -> None:
     _add_preset_options(command)
     text = (
         "the container that gets the controllers; the default is the container that already"
-        " has them, else kubectl's default container, else the one that seems to read"
-        " the input"
+        " has them, else kubectl's default container; if it is not clear which one reads the"
+        " input, the command asks"
     )
     add("--container", default="", metavar="NAME", help=text)
-    add_class_option(command)
+    add_class_option(command, default=None)
     _add_wake_press_option(command)
     text = (
         "also give the workload the filtered hidraw device of a DualSense or DualShock 4,"
@@ -52,13 +52,17 @@ def add_use_options(command: argparse.ArgumentParser) -> None:
     add(
         "--end-after",
         type=values.duration,
-        default=0,
         metavar="DURATION",
         help=(
             "end the pod when a controller has been off for this long, such as 10m; the next pod"
             " waits until the controller is switched on"
         ),
     )
+    text = (
+        "do not keep the --class, --no-wake-press, --hidraw, --fixed-order, --js0 and --end-after"
+        " of the workload's earlier use"
+    )
+    add("--reset-options", action="store_true", help=text)
     add(
         "--page-only",
         action="store_true",
@@ -206,13 +210,12 @@ def _add_wake_press_option(command: argparse.ArgumentParser) -> None:
 def parameters(options: argparse.Namespace) -> dict[str, object]:
     """Return the opaque parameters of a ResourceClaim, from the options of the command `claim`.
 
-    They say how programs discover the device, whether it may rumble, what its lights show, and
-    whether the pod gets a key press when the device wakes up.
+    They say how programs discover the device, whether it may rumble, and what its lights show.
     """
     lights = {"player": int(options.player or 0), "color": options.color}
-    return {
+    given = {
         "discovery": [word for word in DISCOVERY if word in options.discovery],
         "feedback": ["rumble"] if options.rumble else [],
         "lights": {name: value for name, value in lights.items() if value},
-        **({} if options.wake_press else {"wakePress": False}),
     }
+    return {name: value for name, value in given.items() if value}

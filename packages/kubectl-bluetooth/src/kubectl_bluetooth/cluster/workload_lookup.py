@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Sequence
+from dataclasses import replace
 
 from ..model.claims import single_claim
+from ..model.claims.selection import Selection
 from ..model.objects import Peripheral
+from ..model.snapshot import MAX_NAME
 from ..problem import USAGE, Problem
 from . import lookup
 from .kubectl import Kubectl, KubectlError, Object
@@ -68,24 +71,36 @@ def _workload(kubectl: Kubectl, text: str) -> Object:
         ) from None
 
 
-def named_controllers(kubectl: Kubectl, devices: Sequence[str]) -> list[tuple[Peripheral, bool]]:
+def named_controllers(kubectl: Kubectl, selection: Selection) -> tuple[Selection, list[Peripheral]]:
     """Look up the paired controllers that the user has given by name or by address.
 
-    Each result is a Peripheral and a flag that is true if the user gave its name, not its address.
-    Raises Problem if a device is unknown or is not an input device, or if the controllers are on
-    different nodes.
+    Returns the selection with the exact alias or address of each, and their Peripherals. Raises
+    Problem if a device is unknown or is not an input device, or if the controllers are on different
+    nodes.
     """
     found = {}
-    for text in devices:
+    for text in selection.named:
         known = find(kubectl, text)
         if lookup.is_speaker(kubectl, known):
             raise Problem(f"{known.label} is an audio device. See deploy/samples/speaker.", USAGE)
         if not known.has_input:
             raise Problem(f"{known.label}: {single_claim.NO_INPUT}", USAGE)
-        found[known.name] = known, address_in(text) != known.address
+        found[known.name] = known, _exact_name(known, text)
     if len({known.node for known, _ in found.values()} - {""}) > 1:
         listed = ", ".join(f"{known.label} on {known.node}" for known, _ in found.values())
         raise Problem(
             f"A pod gets the controllers of one node, but these are on several: {listed}.", USAGE
         )
-    return list(found.values())
+    named = tuple(text for _, text in found.values())
+    return replace(selection, named=named), [known for known, _ in found.values()]
+
+
+def _exact_name(known: Peripheral, typed: str) -> str:
+    """Return the alias or the address by which a claim is to select a controller.
+
+    The alias is used if the user has given the controller by name and the alias fits into an
+    attribute. A new controller with the same alias can then replace a broken controller.
+    """
+    is_by_name = address_in(typed) != known.address
+    fits = 0 < len(known.alias.encode()) <= MAX_NAME
+    return known.alias if is_by_name and fits else known.address

@@ -21,7 +21,8 @@ from ...cluster.claim_output import print_yaml
 from ...cluster.device_names import ask_for_name
 from ...cluster.kubectl import Kubectl, KubectlError, Object
 from ...cluster.lookup import find
-from ...model.claims import single_claim, speakers
+from ...model.claims import printed_claim, single_claim, speakers
+from ...model.claims.selection import Selection
 from ...model.objects import (
     ADAPTERS,
     GROUP,
@@ -112,7 +113,9 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     if sys.stdout.isatty() and not is_speaker:
         terminal.say(f"{paired.label} is paired.")
         return next_step.suggest_next_step(kubectl, terminal, paired, may_ask=may_ask)
-    manifest = single_claim.claim(paired, namespace=kubectl.namespace, is_speaker=is_speaker)
+    devices = printed_claim.for_device(paired, Selection(), is_speaker=is_speaker)
+    name = single_claim.request_name(paired)
+    manifest = single_claim.with_devices(devices, name, False, kubectl.namespace)
     terminal.say(f"{speakers.ADVICE if is_speaker else 'This claim gives the device to a pod:'}\n")
     print_yaml(kubectl, terminal, manifest)
     terminal.say(f"\n{paired.label} is paired.")

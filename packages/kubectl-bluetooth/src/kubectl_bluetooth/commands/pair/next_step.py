@@ -4,13 +4,11 @@ from __future__ import annotations
 
 import shlex
 import time
-from dataclasses import replace
 
 from ...cluster import read_cluster, rollout, turns
 from ...cluster.kubectl import Kubectl, KubectlError
 from ...cluster.lookup import find
 from ...model.claims import selection_change
-from ...model.claims.selection import Selection
 from ...model.finding import Finding
 from ...model.forecast.forecast import Forecast, forecast
 from ...model.forecast.matching import wants
@@ -147,14 +145,10 @@ def _suggest_use(
             if found.command:
                 terminal.say(f"    {found.command}")
             continue
-        before = Selection.of(program.templates[0])
         if wants(cluster, program, controller) and not allocated_to(cluster, program):
             terminal.say(f"{program.workload} takes it when its pod starts.")
             continue
-        after = replace(before, named=(paired.address,), players=0, any_other="")
-        if paired.is_gamepad and before.players:
-            after = replace(after, named=(), players=min(before.players + 1, 8))
-        if both := selection_change.combined(cluster, program, before, after):
+        if both := selection_change.with_controller(cluster, program, paired):
             terminal.say(f"To add it to {program.workload}, run:")
             terminal.say(both.command(program.workload))
     for_deployment, _ = commands_for(paired, kubectl.namespace)

@@ -9,8 +9,9 @@ from contextlib import contextmanager, suppress
 from importlib.resources import files
 
 from ...cluster.kubectl import Kubectl, KubectlError, Object
-from ...model.claims.hidraw_parameters import HIDRAW
-from ...model.claims.single_claim import claim
+from ...model.claims import printed_claim, single_claim
+from ...model.claims.hidraw_parameters import HIDRAW, fitted
+from ...model.claims.selection import Selection
 from ...model.objects import Condition, Peripheral
 from ...model.text import readable
 from ...problem import UNFINISHED, Problem
@@ -111,10 +112,7 @@ def created(
 ) -> Iterator[str]:
     """Create the test's claim and pod, yield their common name, and delete both afterwards."""
     name = f"bluetooth-test-{secrets.token_hex(3)}"
-    inputs = [kind for kind in device.inputs if kind != "accelerometer"]
-    more = {"inputs": inputs, "feedback": ["rumble"], "discovery": [HIDRAW] if hidraw else []}
-    wanted = claim(device, name, more=more)
-    wanted["spec"]["devices"]["requests"][0]["exactly"]["deviceClassName"] = device_class
+    wanted = _claim(name, device, device_class, hidraw)
     try:
         kubectl.create(wanted)
         kubectl.create(manifest(name, image, hidraw, uses_log=uses_log))
@@ -124,6 +122,16 @@ def created(
             _delete(kubectl, name)
         raise
     _delete(kubectl, name)
+
+
+def _claim(name: str, device: Peripheral, device_class: str, hidraw: bool) -> Object:
+    """Return the test's claim, which has no preset: it gets all input except the motion sensors."""
+    inputs = [kind for kind in device.inputs if kind != "accelerometer"]
+    given = {"inputs": inputs, "feedback": ["rumble"], "discovery": [HIDRAW] if hidraw else []}
+    devices = printed_claim.for_device(device, Selection(device_class=device_class))
+    parameters = {key: value for key, value in given.items() if value}
+    devices["config"][0]["opaque"]["parameters"] = fitted(parameters)
+    return single_claim.with_devices(devices, name, template=False, namespace="")
 
 
 def _delete(kubectl: Kubectl, name: str) -> None:

@@ -33,7 +33,7 @@ def check_js0(template: Object, container: Object) -> None:
     if is_privileged(container):
         raise Problem(
             f"Its container {container['name']} is privileged, so its /dev/input/js0 belongs to the"
-            " node. Remove the privilege, and then repeat this command. Nothing was changed.",
+            " node. Remove the privilege, or do without --js0. Nothing was changed.",
             UNFINISHED,
         )
 

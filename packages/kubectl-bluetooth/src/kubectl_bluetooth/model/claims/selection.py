@@ -1,11 +1,13 @@
-"""Reconstructs the arguments of `kubectl bluetooth use` from the claim template that it created.
+"""The options of `use` and `claim` that decide which claim is built.
 
-Nothing stores these arguments. They are derived from the template's requests and parameters.
+`template.devices_for` turns a Selection into a claim, and `Selection.of` reads it back from a
+stored template. So the options of a workload are known whichever release has given them to it.
 """
 
 from __future__ import annotations
 
 import shlex
+from collections.abc import Iterable
 from dataclasses import dataclass
 
 from ..objects import GROUP, Object, parse_address
@@ -19,32 +21,42 @@ DEVICE_CLASS = "bluetooth-input"
 SWITCHED_ON = "switchedOn"
 # The word in the claim parameter `discovery` that numbers the files jsN from 0.
 JS0 = "js0"
-# Marks a template for `use --fixed-order`, because a stored `order: paired` alone does not show it.
+# These annotations of a template record the options that its spec does not always show. Other
+# requests have `order: paired` too, and the preset "game" always turns the wake press off.
 FIXED_ORDER_ANNOTATION = f"{GROUP}/fixed-order"
+NO_WAKE_PRESS_ANNOTATION = f"{GROUP}/no-wake-press"
+# The fields of a Selection that do not choose controllers, and their options.
+SETTINGS = {
+    "device_class": "--class",
+    "wake_press": "--no-wake-press",
+    "hidraw": "--hidraw",
+    "fixed_order": "--fixed-order",
+    "js0": "--js0",
+    "end_after": "--end-after",
+}
+# The option without which `use` keeps the earlier settings of a workload.
+RESET = "--reset-options"
 
 
 @dataclass(frozen=True)
 class Selection:
-    """The controllers and options that a user has selected with `kubectl bluetooth use`."""
+    """The controllers and settings that a user selects with `use` or `claim`."""
 
-    # The names or addresses of specific controllers.
+    # The aliases or addresses of specific controllers. The claim selects each by this text.
     named: tuple[str, ...] = ()
     # The largest number of gamepads that the workload gets in addition to the named controllers.
     players: int = 0
-    # The preset that adds one unnamed controller: "kiosk" for a remote or a keyboard, and "reader"
-    # for any controller. Empty if there is no such request.
-    any_other: str = ""
-    # Whether the claim uses the parameters of the preset "reader".
-    is_reader: bool = False
+    # "game", "kiosk" or "reader". Without a preset, the kind of each controller decides.
+    preset: str = ""
     device_class: str = DEVICE_CLASS
     wake_press: bool = True
+    # Whether the requests with the preset "game" also ask for the hidraw device.
     hidraw: bool = False
-    # Whether named gamepads have the parameters of the preset "kiosk" instead of "game".
-    is_kiosk: bool = False
     # After how many seconds a controller that is off ends the pod; 0 for never.
     end_after: int = 0
-    # Whether the user has asked that the gamepads keep their players.
+    # Whether the gamepads keep the players that they have when the pod starts.
     fixed_order: bool = False
+    # Whether the gamepads are /dev/input/js0, js1 and so on, instead of the node's numbers.
     js0: bool = False
 
     @classmethod
@@ -56,7 +68,7 @@ class Selection:
         devices = devices_of(template)
         named: list[str] = []
         players = 0
-        any_other = ""
+        preset = ""
         device_class = DEVICE_CLASS
         end_after = 0
         for request in requests(devices):
@@ -71,32 +83,27 @@ class Selection:
                 named.append(name)
             else:
                 own = {text for text in selectors if RESERVED_FOR not in text}
-                any_other = "kiosk" if own - {AVAILABLE} else "reader"
+                preset = "kiosk" if own - {AVAILABLE} else "reader"
         blocks = [
             config.get("opaque", {}).get("parameters", {}) for config in devices.get("config", ())
         ]
-        is_reader = any(block.get("discovery") == ["names"] for block in blocks)
-        # The preset "game" always turns the wake press off, so its blocks, which contain
-        # `feedback`, do not show whether the user gave --no-wake-press.
-        wake_press = all(
-            block.get("wakePress", True) for block in blocks if "feedback" not in block
-        )
-        hidraw = any("hidraw" in block.get("discovery", ()) for block in blocks)
-        is_kiosk = any(
-            "joydev" in block.get("discovery", ()) and "feedback" not in block for block in blocks
-        )
+        words = {word for block in blocks for word in block.get("discovery", ())}
+        for block in blocks:
+            if block.get("discovery") == ["names"]:
+                preset = "reader"
+            elif "joydev" in block.get("discovery", ()) and "feedback" not in block:
+                preset = "kiosk"
+        annotations = template.get("metadata", {}).get("annotations", {})
         return cls(
             tuple(named),
             players,
-            any_other,
-            is_reader,
+            preset,
             device_class,
-            wake_press,
-            hidraw,
-            is_kiosk,
-            end_after,
-            FIXED_ORDER_ANNOTATION in template.get("metadata", {}).get("annotations", {}),
-            any(JS0 in block.get("discovery", ()) for block in blocks),
+            wake_press=not (NO_WAKE_PRESS_ANNOTATION in annotations or _lack_wake_press(blocks)),
+            hidraw="hidraw" in words,
+            end_after=end_after,
+            fixed_order=FIXED_ORDER_ANNOTATION in annotations,
+            js0=JS0 in words,
         )
 
     def __str__(self) -> str:
@@ -106,27 +113,35 @@ class Selection:
         return " and ".join(filter(None, (*named, gamepads, others.get(self.any_other))))
 
     @property
-    def settings(self) -> dict[str, list[str]]:
-        """The options of `use` besides --players that are not defaults, with their values."""
-        found = {}
-        if self.is_reader:
-            found["--preset"] = ["reader"]
-        elif self.is_kiosk or self.any_other:
-            found["--preset"] = [self.any_other or "kiosk"]
-        if self.device_class != DEVICE_CLASS:
-            found["--class"] = [self.device_class]
-        if not self.wake_press:
-            found["--no-wake-press"] = []
-        if self.hidraw:
-            found["--hidraw"] = []
-        if self.fixed_order:
-            found["--fixed-order"] = []
-        if self.js0:
-            found["--js0"] = []
-        if self.end_after:
-            minutes, seconds = divmod(self.end_after, 60)
-            found["--end-after"] = [f"{self.end_after}s" if seconds else f"{minutes}m"]
-        return found
+    def is_reader(self) -> bool:
+        """Whether the claim has the parameters of the preset "reader"."""
+        return self.preset == "reader"
+
+    @property
+    def any_other(self) -> str:
+        """The preset, if it adds one unnamed controller; otherwise an empty string.
+
+        That is a remote or a keyboard for "kiosk", and any controller for "reader".
+        """
+        adds_one = self.preset == "kiosk" or (self.is_reader and not self.players)
+        return self.preset if adds_one and not self.named else ""
+
+    @property
+    def settings(self) -> list[str]:
+        """The names of the fields in `SETTINGS` that do not have their default."""
+        return [name for name in SETTINGS if getattr(self, name) != getattr(Selection, name)]
+
+    def words_for(self, settings: Iterable[str]) -> list[str]:
+        """Return the words of a command line that give these fields of `SETTINGS` their values."""
+        words = []
+        for name in settings:
+            words.append(SETTINGS[name])
+            if name == "device_class":
+                words.append(self.device_class)
+            elif name == "end_after":
+                minutes, seconds = divmod(self.end_after, 60)
+                words.append(f"{self.end_after}s" if seconds else f"{minutes}m")
+        return words
 
     def command(self, workload: Workload, *more: str) -> str:
         """Return the `kubectl bluetooth use` command line that gives a workload these controllers.
@@ -136,9 +151,20 @@ class Selection:
         words = []
         if self.players:
             words += ["--players", str(self.players)]
-        for option, values in self.settings.items():
-            words += [option, *values]
+        if self.preset:
+            words += ["--preset", self.preset]
+        words += self.words_for(self.settings)
         words += more
         if any(text.startswith("-") for text in self.named):
             words.append("--")
         return f"{workload.use} {shlex.join([*words, *self.named])}".rstrip()
+
+
+def _lack_wake_press(blocks: Iterable[Object]) -> bool:
+    """Return whether the parameters of a claim show that the user has given --no-wake-press.
+
+    A block with the input class "key" is the preset "game", which turns that press off itself.
+    """
+    return any(
+        block.get("wakePress") is False and "key" not in block.get("inputs", ()) for block in blocks
+    )

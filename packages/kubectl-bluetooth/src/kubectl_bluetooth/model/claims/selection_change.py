@@ -9,11 +9,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from ..objects import address_of
+from ..objects import Peripheral, address_of
 from ..programs import Program, allocated_to
 from ..snapshot import Snapshot
 from .selection import Selection
 from .selector_mismatch import REMOTE, fits
+
+# Kubernetes allows eight alternatives in a request, and each number of players is one.
+_MOST_PLAYERS = 8
 
 
 def comparison(
@@ -21,16 +24,11 @@ def comparison(
 ) -> Iterator[str]:
     """Yield lines for the user that say which controllers a workload gets before and after `use`.
 
-    If possible, they include a command that keeps both selections. The lines also name each earlier
-    option that the new command lacks.
+    If possible, they include a command that keeps both selections.
     """
-    if before.hidraw and not after.hidraw:
-        yield "The workload has the hidraw device. Without --hidraw it loses that device."
-    for option, values in before.settings.items():
-        # The words about the controllers already show the loss of a preset that selects one.
-        is_told = option == "--hidraw" or (option == "--preset" and before.any_other)
-        if option not in after.settings and not is_told:
-            yield f"It loses the earlier option {' '.join((option, *values))}. To keep it, add it."
+    # The words about the controllers already show the loss of a preset that selects one.
+    if before.preset and not (before.any_other or after.preset):
+        yield f"It loses the parameters of --preset {before.preset}. To keep them, add that option."
     if str(before) == str(after):
         return
     yield f"Until now it gets: {before}. Afterwards it gets: {after}."
@@ -66,13 +64,20 @@ def combined(
             return None
         named.append(address_of(substitute.name))
         any_other = ""
-    return replace(
-        after,
-        named=tuple(named),
-        players=players,
-        any_other=any_other,
-        is_kiosk=before.is_kiosk or after.is_kiosk,
-    )
+    # The preset "kiosk" of a request for any remote must not pass to the named gamepads.
+    is_kiosk = any(found.named and found.preset == "kiosk" for found in (before, after))
+    preset = "reader" if after.is_reader else "kiosk" if is_kiosk else any_other
+    return replace(after, named=tuple(named), players=players, preset=preset)
+
+
+def with_controller(now: Snapshot, program: Program, new: Peripheral) -> Selection | None:
+    """Return the selection with which a workload of `use` would also get the controller `new`."""
+    before = Selection.of(program.templates[0])
+    if new.is_gamepad and before.players:
+        return replace(before, players=min(before.players + 1, _MOST_PLAYERS))
+    preset = "" if before.any_other == "kiosk" else before.preset
+    after = replace(before, named=(new.address,), players=0, preset=preset)
+    return combined(now, program, before, after)
 
 
 def _device(now: Snapshot, text: str) -> str:

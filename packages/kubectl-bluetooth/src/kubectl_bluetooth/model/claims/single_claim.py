@@ -1,14 +1,12 @@
-"""Builds a ResourceClaim or its template for one paired device, and the default DeviceClasses."""
+"""The parts that all claims share: their manifest, their names and the default DeviceClasses."""
 
 from __future__ import annotations
 
 import re
 import unicodedata
-from collections.abc import Mapping
 
 from ..objects import GROUP, NO_NAME, Object, Peripheral
 from . import speakers
-from .hidraw_parameters import fitted
 from .selection import DEVICE_CLASS as DEVICE_CLASS
 
 API_VERSION = "resource.k8s.io/v1"
@@ -20,34 +18,6 @@ NO_INPUT = (
 REQUEST = "controller"
 
 
-def claim(
-    peripheral: Peripheral,
-    name: str = "",
-    template: bool = False,
-    namespace: str = "",
-    more: Mapping[str, object] | None = None,
-    is_speaker: bool = False,
-) -> Object:
-    """Return the manifest of a ResourceClaim or a ResourceClaimTemplate for one paired device.
-
-    With this claim, a pod keeps the device while it is off, and receives all its input classes,
-    such as joystick and touchpad. With `is_speaker`, the claim instead requests the media bus of
-    the device's radio, which lets a sound server use bluetoothd, and has no parameters.
-
-    `more` contains further parameters of the claim. Empty parameters are left out. That includes
-    the input classes until the device has connected once. If `more` asks for the hidraw device,
-    the other parameters are changed to fit it.
-    """
-    given = {"inputs": list(peripheral.inputs), **(more or {})}
-    parameters = fitted({key: value for key, value in given.items() if value or value is False})
-    config = {"requests": [REQUEST], "opaque": {"driver": GROUP, "parameters": parameters}}
-    exactly = speakers.request(peripheral) if is_speaker else _exactly(peripheral)
-    devices: Object = {"requests": [{"name": REQUEST, "exactly": exactly}]}
-    if parameters and not is_speaker:
-        devices["config"] = [config]
-    return with_devices(devices, name or request_name(peripheral), template, namespace)
-
-
 def with_devices(devices: Object, name: str, template: bool, namespace: str) -> Object:
     """Return a ResourceClaim, or a ResourceClaimTemplate, whose spec contains these `devices`."""
     spec: Object = {"devices": devices}
@@ -57,20 +27,6 @@ def with_devices(devices: Object, name: str, template: bool, namespace: str) -> 
         "kind": "ResourceClaimTemplate" if template else "ResourceClaim",
         "metadata": {**metadata, "namespace": namespace} if namespace else metadata,
         "spec": {"spec": spec} if template else spec,
-    }
-
-
-def _exactly(peripheral: Peripheral) -> Object:
-    """Return the `exactly` part of a ResourceClaim's request that selects a device by its address.
-
-    The request tolerates the taint of a disconnected device, so the pod keeps running while the
-    device is off.
-    """
-    address = f'device.attributes["{GROUP}"].address == "{peripheral.address}"'
-    return {
-        "deviceClassName": DEVICE_CLASS,
-        "selectors": [{"cel": {"expression": address}}],
-        "tolerations": [TOLERATES_SLEEP],
     }
 
 

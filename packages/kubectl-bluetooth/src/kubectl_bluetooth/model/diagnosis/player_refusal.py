@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ..claims.selection import SWITCHED_ON, Selection
+from ..claims.selection import RESET, SWITCHED_ON, Selection
 from ..claims.selection_change import combined
 from ..finding import Finding
 from ..objects import Object, Peripheral
@@ -69,7 +69,7 @@ def fixed_player(
             continue
         selection = Selection.of(program.templates[0])
         if selection.hidraw:
-            command = replace(selection, hidraw=False).command(program.workload)
+            command = replace(selection, hidraw=False).command(program.workload, RESET)
             return Finding("problem", f"{text} This restarts the game without hidraw:", command)
         exchanged = {known.name: holder, holder.name: known}
         order = Selection(tuple(exchanged.get(other.name, other).address for other in game))

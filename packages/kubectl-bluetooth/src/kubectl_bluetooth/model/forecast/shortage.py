@@ -192,7 +192,7 @@ def advice_without_missing(cluster: Snapshot, program: Program) -> list[str]:
     }
     before = Selection.of(program.templates[0])
     after = replace(before, named=tuple(text for text in before.named if text in usable))
-    if after == before or not str(after):
+    if after == before or not (after.named or after.players):
         return []
     return [
         "To start it with its other controllers, run:",

@@ -1,1 +1,0 @@
-"""`kubectl bluetooth claim`, which prints a ResourceClaim or its template."""

@@ -1,0 +1,78 @@
+"""`kubectl bluetooth use -o yaml`: prints the changes for a repository."""
+
+from __future__ import annotations
+
+import json
+from itertools import islice
+
+from ...cluster.claim_output import is_missing
+from ...cluster.kubectl import Kubectl
+from ...model.claims import single_claim
+from ...model.claims.selection import Selection
+from ...model.diagnosis import mount_collisions
+from ...model.diagnosis.input_reader import is_privileged
+from ...model.managers import source_of
+from ...model.ownership import about_node_keyboard
+from ...model.programs import (
+    Program,
+)
+from ...model.snapshot import Snapshot
+from ...model.text import readable
+from ...model.variables import SDL
+from ...terminal import Terminal
+from ...terminal.output import to_yaml
+from . import (
+    environment,
+    hidraw_option,
+    remarks,
+    workload_patch,
+)
+from .goal import Goal
+
+
+def print_goal(
+    kubectl: Kubectl, terminal: Terminal, now: Snapshot, program: Program, goal: Goal
+) -> None:
+    """Print the warnings about a goal to stderr, and then its YAML to stdout."""
+    for note in hidraw_option.notes(now, goal.template):
+        terminal.say(note)
+    if Selection.of(goal.template).hidraw and is_privileged(goal.container):
+        for warning in islice(remarks.warnings(now, program, goal, ()), 1):
+            terminal.say(warning.text)
+    for known in goal.of_node:
+        terminal.say(about_node_keyboard(known))
+    _print_yaml(kubectl, terminal, goal)
+
+
+def _print_yaml(kubectl: Kubectl, terminal: Terminal, goal: Goal) -> None:
+    """Print the claim template and the patch for the workload as YAML, without applying them.
+
+    The patch is printed as a comment, because `kubectl apply` would treat it as the whole workload.
+    Further comments name the mounts that the user has to remove. The default DeviceClass is printed
+    too if the template needs it and the cluster lacks it.
+    """
+    item = goal.item
+    plain = workload_patch.without_use(item)
+    change = workload_patch.merged(goal.patch_for(plain), environment.patch(plain, goal.variables))
+    change = workload_patch.with_whole_lists(item, change)
+    terminal.ready()
+    if single_claim.DEVICE_CLASS in json.dumps(goal.template["spec"]) and is_missing(
+        kubectl, single_claim.DEVICE_CLASS
+    ):
+        print(f"{to_yaml(single_claim.device_class())}\n---")
+    print(to_yaml(goal.template))
+    named = {name: item[name] for name in ("apiVersion", "kind")}
+    named["metadata"] = {"name": item["metadata"]["name"]}
+    print(f"# Add this to the {item['kind']}, or use it as a patch for kustomize:")
+    print(
+        *(f"#   {line}" for line in to_yaml(named | {"spec": change["spec"]}).splitlines()),
+        sep="\n",
+    )
+    if SDL in goal.variables:
+        print(f"# {environment.note(goal.variables[SDL])} Remove it with the privilege.")
+    if goal.collisions:
+        for line in (
+            *goal.collisions,
+            mount_collisions.what_to_edit(goal.collisions, source_of(item)),
+        ):
+            print(f"# {readable(str(line))}")

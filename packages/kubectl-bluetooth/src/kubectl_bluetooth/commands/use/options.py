@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from ...model.claims.selection import RESET, SETTINGS, Selection
-from ...model.snapshot import Workload
+from ...model.workloads import Workload
 
 DEFAULT_TIMEOUT = 120
 

@@ -132,23 +132,24 @@ class Household:
         return pods
 
     def _read(self) -> Snapshot:
-        def by_key(path: str, kind: str = "") -> dict[str, Object]:
-            return {key_of(item): item | {"kind": kind} for item in self._items(path)}
+        def listed(path: str, kind: str) -> list[Object]:
+            return [item | {"kind": kind} for item in self._items(path)]
 
-        def own(path: str) -> dict[str, Object]:
+        def own(path: str, kind: str) -> list[Object]:
             names = (*self.nodes, *self.pads)
-            return {name: item for name, item in by_key(path).items() if name in names}
+            return [item for item in listed(path, kind) if item["metadata"]["name"] in names]
 
-        deployments = by_key(self._deployments, "Deployment").values()
-        return Snapshot(
-            pods=by_key(self._pods, "Pod"),
-            workloads={Workload.of(item): item for item in deployments},
-            claims=by_key(f"{self._own_dra}/resourceclaims"),
-            templates=by_key(f"{self._own_dra}/resourceclaimtemplates"),
-            classes=by_key(f"{_DRA}/deviceclasses"),
-            slices=own(f"{_DRA}/resourceslices"),
-            peripherals=own(_PERIPHERALS),
-            nodes=own(NODES),
+        return Snapshot.of(
+            [
+                *listed(self._pods, "Pod"),
+                *listed(self._deployments, "Deployment"),
+                *listed(f"{self._own_dra}/resourceclaims", "ResourceClaim"),
+                *listed(f"{self._own_dra}/resourceclaimtemplates", "ResourceClaimTemplate"),
+                *listed(f"{_DRA}/deviceclasses", "DeviceClass"),
+                *own(f"{_DRA}/resourceslices", "ResourceSlice"),
+                *own(_PERIPHERALS, "Peripheral"),
+                *own(NODES, "Node"),
+            ]
         )
 
     def _items(self, path: str) -> list[Object]:

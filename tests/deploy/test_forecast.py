@@ -79,7 +79,8 @@ def check_page(now, workload, found):
     """The page reads no taints and no nodes, but otherwise knows whether a restart helps."""
     if any(now.fault_of(controller) for controller in now.controllers):
         return
-    objects = [*now.peripherals.values()], [*now.templates.values()], now.workloads
+    peripherals = [known.raw for known in now.peripherals.values()]
+    objects = peripherals, [*now.templates.values()], now.workloads
     on_page = ask(Snapshot.partial(*objects, [*now.claims.values()]), workload)
     assert (bool(on_page.gains), on_page.obstacle is None) == (
         bool(found.gains),

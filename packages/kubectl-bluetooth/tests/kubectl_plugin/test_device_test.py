@@ -93,7 +93,8 @@ def test_the_refusal_for_a_pad_in_use_has_the_commands_that_stop_and_start_its_g
         "metadata": {"name": "kodi-0", "namespace": "tv", "ownerReferences": [owner]},
     }
     kubectl = Mock()
-    kubectl.without_namespace().with_namespace().get.side_effect = [user, {"spec": {"replicas": 2}}]
+    kodi = {"kind": "StatefulSet", "spec": {"replicas": 2}}
+    kubectl.without_namespace().with_namespace().get.side_effect = [user, kodi]
     lines = list(_how_to_stop(kubectl, Peripheral.parse(PAD | {"status": {"pods": ["tv/kodi-0"]}})))
     assert [line.strip() for line in lines if "kubectl" in line] == [
         f"kubectl scale statefulset/kodi -n tv --replicas={count}" for count in (0, 2)

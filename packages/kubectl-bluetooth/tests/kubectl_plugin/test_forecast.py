@@ -8,7 +8,17 @@ from kubectl_bluetooth.model.diagnosis.checks import diagnose
 from kubectl_bluetooth.model.managers import manager_of, source_of
 from kubectl_bluetooth.model.programs import program_of
 
-from .household import GAME, NAMES, App, as_the_page_sees, forecast_of, household, stopped, words
+from .household import (
+    GAME,
+    NAMES,
+    App,
+    Objects,
+    as_the_page_sees,
+    forecast_of,
+    household,
+    stopped,
+    words,
+)
 
 HOSTNAME = "kubernetes.io/hostname"
 
@@ -116,9 +126,10 @@ READERS = {
 def test_a_guess_about_the_container_is_only_a_warning(first, second, status, can_play):
     volumes = [{"name": "input", "hostPath": {"path": "/dev/input"}}]
     pod = {"containers": [{"name": first, **CLAIMED}, second], "volumes": volumes}
-    cluster = household("red", game=App(has="red", pod=pod))
-    for running in cluster.pods.values():
+    objects = Objects("red", game=App(has="red", pod=pod))
+    for running in objects.pods.values():
         running["status"]["containerStatuses"][0]["name"] = first
+    cluster = objects.snapshot()
     found = diagnose(cluster, program_of(cluster, GAME))
     assert (found.finding.status, found.can_play) == (status, can_play), found.finding
 

@@ -37,7 +37,7 @@ def slices(*devices):
         {"name": PAD.name, "attributes": {name: {"value": value} for name, value in known.items()}}
         for known in devices
     ]
-    return {"den": {"metadata": {"name": "den"}, "spec": {"devices": listed}}}
+    return [{"kind": "ResourceSlice", "spec": {"devices": listed}}]
 
 
 @pytest.mark.parametrize(
@@ -100,7 +100,7 @@ def test_the_option_is_refused_where_no_controller_is_given(option):
     ],
 )
 def test_the_notes_warn_and_say_if_no_selected_device_has_the_attribute(devices, named, is_missing):
-    cluster = Snapshot(slices=slices(*devices))
+    cluster = Snapshot.of(slices(*devices))
     text = " ".join(hidraw_option.notes(cluster, with_hidraw(named, by_name=False)))
     assert "SDL orders the players itself" in text
     assert "No real gamepad has confirmed" in text

@@ -77,8 +77,8 @@ def test_the_claim_and_the_pod_ask_for_the_device_only_with_the_option(hidraw):
 @pytest.mark.parametrize(
     ("answer", "message"),
     [
-        ({"items": [*slices(GAMEPAD).values()]}, "attribute hidraw. Only a DualSense.*leave out"),
-        ({"items": [*slices(GAMEPAD | {"hidraw": True}).values()]}, "no DeviceClass"),
+        ({"items": slices(GAMEPAD)}, "attribute hidraw. Only a DualSense.*leave out"),
+        ({"items": slices(GAMEPAD | {"hidraw": True})}, "no DeviceClass"),
         (refused("Forbidden"), "no DeviceClass"),
     ],
 )

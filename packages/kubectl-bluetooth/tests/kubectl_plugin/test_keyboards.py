@@ -36,11 +36,14 @@ class House(Home):
         #: The patches of Peripherals, and all other writes of `use`.
         self.patched, self.written = [], []
 
-    def look(self):
-        cluster = super().look()
+    def objects(self):
+        cluster = super().objects()
         for name, spec in self.specs.items():
             cluster.peripherals[name]["spec"] |= spec
-        return replace(cluster, has_reservation_policy=True)
+        return cluster
+
+    def look(self):
+        return replace(super().look(), has_reservation_policy=True)
 
     def run(self, *arguments, stdin=""):
         match arguments:
@@ -53,7 +56,7 @@ class House(Home):
                     word = next(word for word in NAMES if NAMES[word] == name)
                     self.patched.append(f"{word} {json.dumps(spec)}")
             case ("get", kind, *_) if kind == PERIPHERALS:
-                return json.dumps({"items": [*self.look().peripherals.values()]})
+                return json.dumps({"items": [*self.objects().peripherals.values()]})
             case ("get", "deviceclasses.resource.k8s.io" | "deviceclass", *_):
                 return "{}"
             case ("version", *_):
@@ -218,7 +221,7 @@ def test_the_claim_of_a_kiosk_skips_a_reserved_keyboard_without_the_policy():
     ("error", "expected"), [(None, True), ("NotFound", False), ("", False), ("Forbidden", None)]
 )
 def test_the_policy_is_unknown_to_a_user_who_may_not_read_it(monkeypatch, error, expected):
-    keyboard = {"kind": "Peripheral", **household("keys:@work").peripherals[KEYS]}
+    keyboard = {"kind": "Peripheral", **household("keys:@work").peripherals[KEYS].raw}
     answers = {
         "get pods": {"items": [keyboard]},
         "get resourceslices": {"items": []},
@@ -316,8 +319,8 @@ class Updated(House):
         super().__init__("tv", game=App("kiosk", has="tv"))
         self.has_taints, self.is_stored = has_taints, is_stored
 
-    def look(self):
-        cluster = super().look()
+    def objects(self):
+        cluster = super().objects()
         for template in cluster.templates.values():
             if not self.is_stored:
                 del template["spec"]["spec"]["devices"]["requests"][0]["exactly"]["tolerations"]

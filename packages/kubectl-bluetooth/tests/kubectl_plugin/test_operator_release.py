@@ -6,6 +6,7 @@ from unittest.mock import Mock
 import pytest
 from kubectl_bluetooth.commands.doctor import page
 from kubectl_bluetooth.commands.use import command
+from kubectl_bluetooth.model.kinds.pods import Pod
 from kubectl_bluetooth.model.operator_release import too_old
 from kubectl_bluetooth.model.programs import program_of
 
@@ -56,7 +57,7 @@ def test_use_says_it_below_its_plan():
     (container,) = program.item["spec"]["template"]["spec"]["containers"]
     goal = command._Goal(program.item, program.templates[0], container, False, (), {}, ())
     pod = operator("bluetooth-operator:0.4.0")
-    cluster = replace(cluster, pods={"bluetooth-system/operator": pod})
+    cluster = replace(cluster, pods={"bluetooth-system/operator": Pod.parse(pod)})
     assert too_old([pod]) in command._notes(cluster, program, goal)
 
 

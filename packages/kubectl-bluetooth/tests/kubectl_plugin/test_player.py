@@ -17,13 +17,13 @@ from kubectl_bluetooth.model.snapshot import Snapshot
 from kubectl_bluetooth.problem import UNFINISHED, Problem
 from kubectl_bluetooth.terminal import operator_timeout
 
-from .household import NAMES, App, household
+from .household import NAMES, App, Objects
 
 RED, BLUE = "A0:00:00:00:00:00", "A0:00:00:00:00:01"
 
 
 def game(pads="red blue", wish="4", *, can_exchange=True, **status_of_blue):
-    cluster = household(pads, game=App(wish, "red blue", can_exchange=can_exchange))
+    cluster = Objects(pads, game=App(wish, "red blue", can_exchange=can_exchange))
     cluster.peripherals[NAMES["blue"]]["status"].update(status_of_blue)
     return cluster
 
@@ -92,7 +92,7 @@ def test_a_request_without_an_answer_is_withdrawn(terminal, monkeypatch, number)
 NAMED = f"use deployment/game.* {BLUE} {RED}( -n games)?$"
 REFUSALS = {
     "off": (game("red blue:off"), 1, "is off. Switch it on"),
-    "not claimed": (household("red blue"), 1, "No program has blue"),
+    "not claimed": (Objects("red blue"), 1, "No program has blue"),
     "not a gamepad": (game(inputKind="remote"), 1, "not a gamepad"),
     "a fault": (game("red blue:refused"), 1, "cannot change its player now"),
     "no numbers": (game(player=None), 1, "does not number the players"),
@@ -107,7 +107,7 @@ REFUSALS = {
 
 @pytest.mark.parametrize(("cluster", "number", "pattern"), REFUSALS.values(), ids=REFUSALS)
 def test_a_refusal_says_why_and_what_works(terminal, monkeypatch, cluster, number, pattern):
-    monkeypatch.setattr(read_cluster, "read_if_used", lambda _: cluster)
+    monkeypatch.setattr(read_cluster, "read_if_used", lambda _: cluster.snapshot())
     kubectl = Operator(cluster)
     with pytest.raises(Problem) as raised:
         set_player(kubectl, terminal, "blue", number)
@@ -142,7 +142,7 @@ def test_the_shell_completes_the_command():
     ],
 )
 def test_list_and_doctor_say_what_helps_if_player_1_is_off(pads, is_advised):
-    cluster = game(pads)
+    cluster = game(pads).snapshot()
     known = [cluster.paired(name) for name in cluster.peripherals]
     expected = [("warning", f"kubectl bluetooth player {BLUE} 1")] if is_advised else []
     for findings in (listing.problems(known), devices.findings(known, None)):

@@ -6,6 +6,7 @@ from kubectl_bluetooth.model.claims.selection import Selection
 from kubectl_bluetooth.model.claims.template import template
 from kubectl_bluetooth.model.diagnosis import privilege
 from kubectl_bluetooth.model.diagnosis.privilege import HIDAPI
+from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
 from kubectl_bluetooth.model.programs import Program
 from kubectl_bluetooth.model.snapshot import devices_of
 from kubectl_bluetooth.model.variables import SDL
@@ -57,7 +58,12 @@ WARNINGS = {
 @pytest.mark.parametrize(("item", "devices", "expected"), WARNINGS.values(), ids=WARNINGS)
 def test_doctor_says_what_can_break(item, devices, expected):
     spec = item["spec"]["template"]["spec"]
-    place = cluster_with(PAD, TV), Program(GAME, item), spec, spec["containers"][0]
+    place = (
+        cluster_with(PAD, TV),
+        Program(GAME, WorkloadObject.parse(item)),
+        spec,
+        spec["containers"][0],
+    )
     found = list(privilege.warnings(*place, devices))
     assert len(found) == len(expected)
     for finding, words in zip(found, expected, strict=True):

@@ -16,7 +16,9 @@ class Namespace:
         self.objects = {
             "pod": {"kind": "Pod", "metadata": metadata},
             "statefulset": {
-                "spec": {"replicas": 1, "persistentVolumeClaimRetentionPolicy": policy}
+                "kind": "StatefulSet",
+                "metadata": {"namespace": "games", "name": "game"},
+                "spec": {"replicas": 1, "persistentVolumeClaimRetentionPolicy": policy},
             },
         }
 

@@ -7,13 +7,12 @@ them.
 
 from __future__ import annotations
 
-from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 
 from ..model.objects import GROUP, PERIPHERALS
-from ..model.ownership import RESERVATION_POLICY, RESERVED_FOR
-from ..model.snapshot import Snapshot, key_of
-from ..model.workloads import Workload
+from ..model.ownership import RESERVATION_POLICY
+from ..model.snapshot import Snapshot
 from .kubectl import Kubectl, KubectlError, Object
 
 CLAIMS, TEMPLATES, CLASSES, SLICES = (
@@ -38,31 +37,17 @@ def read(kubectl: Kubectl, namespace: str = "") -> Snapshot:
     kubectl = kubectl.without_namespace()
     with ThreadPoolExecutor() as pool:
         slices = pool.submit(_items, kubectl, namespace, *OUR_SLICES)
-        by_kind: dict[str, dict[str, Object]] = defaultdict(dict)
-        for item in _objects(kubectl, namespace):
-            by_kind[item["kind"]][key_of(item)] = item
+        objects = _objects(kubectl, namespace)
         events: list[Object] = []
         rules: list[Object] = []
-        if any(map(_waits_with_claim, by_kind["Pod"].values())):
+        if any(map(_waits_with_claim, (item for item in objects if item["kind"] == "Pod"))):
             reading = pool.submit(_taint_rules, kubectl)
             events = _items(kubectl, namespace, *_EVENTS)
             rules = reading.result()
-    specs = (item.get("spec") or {} for item in by_kind["Peripheral"].values())
-    has_reservations = any(spec.get(RESERVED_FOR) for spec in specs)
-    kinds = ("Deployment", "StatefulSet", "DaemonSet")
-    return Snapshot(
-        pods=by_kind["Pod"],
-        workloads={Workload.of(item): item for kind in kinds for item in by_kind[kind].values()},
-        claims=by_kind["ResourceClaim"],
-        templates=by_kind["ResourceClaimTemplate"],
-        classes=by_kind["DeviceClass"],
-        slices={key_of(item): item for item in slices.result()},
-        peripherals=by_kind["Peripheral"],
-        nodes=by_kind["Node"],
-        events={key_of(item): item for item in events},
-        taint_rules={key_of(item): item for item in rules},
-        has_reservation_policy=_has_reservation_policy(kubectl) if has_reservations else None,
-    )
+    found = Snapshot.of([*objects, *slices.result(), *events, *rules])
+    if any(known.reserved_for for known in found.peripherals.values()):
+        return replace(found, has_reservation_policy=_has_reservation_policy(kubectl))
+    return found
 
 
 def _has_reservation_policy(kubectl: Kubectl) -> bool | None:

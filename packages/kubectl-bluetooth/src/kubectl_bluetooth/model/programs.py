@@ -10,18 +10,18 @@ import json
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 
+from .kinds.claims import Claim, Devices, Template
+from .kinds.pods import ClaimEntry, Pod
+from .kinds.workloads import WorkloadObject
 from .objects import GROUP, Object
 from .pod_containers import containers_of, in_their_lists, running_containers
 from .snapshot import (
     Controller,
     Snapshot,
     annotations_of,
-    claims_of,
-    devices_of,
     is_live,
-    options,
-    requests,
     results,
 )
 from .workloads import CLAIM_ANNOTATION, CONTAINER_ANNOTATION, LABEL, OWN_CLAIM, Workload
@@ -38,18 +38,18 @@ REPLICAS = f"{GROUP}/replicas"
 class PodClaim:
     """An entry of a pod's resourceClaims that requests devices of this driver."""
 
-    entry: Object
+    entry: ClaimEntry
     # The `devices` field of the ResourceClaim, or of its template while there is no claim.
-    devices: Object
+    devices: Devices
     # The ResourceClaim, or None until it exists.
-    claim: Object | None = None
+    claim: Claim | None = None
     # The controllers that are allocated to the claim and that a ResourceSlice still lists.
     held: Sequence[Controller] = ()
 
     @property
     def name(self) -> str:
         """The name by which the containers refer to the claim."""
-        return str(self.entry["name"])
+        return self.entry.name
 
     @property
     def is_allocated(self) -> bool:
@@ -72,14 +72,14 @@ class Program:
     workload: Workload
     # The Kubernetes object of the workload. None for a single pod, a Job, or an object that the
     # user may not read.
-    item: Object | None = None
+    item: WorkloadObject | None = None
     # The pods that are running or about to run.
-    pods: Sequence[Object] = ()
+    pods: Sequence[Pod] = ()
     # The ResourceClaimTemplates that `use` has created for the workload, the latest choice first.
-    templates: Sequence[Object] = ()
+    templates: Sequence[Template] = ()
 
-    @property
-    def next_pod(self) -> Object | None:
+    @cached_property
+    def next_pod(self) -> Pod | None:
         """The pod that the workload would create now, without a status, or None if it is unknown.
 
         If an annotation of the pod names a ResourceClaimTemplate, the pod includes the claim that
@@ -87,20 +87,21 @@ class Program:
         workload is known, the result is a minimal pod with a claim from that template.
         """
         if self.item is not None:
-            pod = self.item["spec"]["template"]
+            pod = self.item.template.raw
         elif self.templates and not self.pods:
-            annotations = {CLAIM_ANNOTATION: self.templates[0]["metadata"]["name"]}
+            annotations = {CLAIM_ANNOTATION: self.templates[0].name}
             pod = {"metadata": {"annotations": annotations}, "spec": {"containers": [{"name": ""}]}}
         else:
             return None
         metadata = {**pod.get("metadata", {}), "namespace": self.workload.namespace}
-        return {"metadata": metadata, "spec": _with_annotated_claim(pod)}
+        return Pod.parse({"metadata": metadata, "spec": _with_annotated_claim(pod)})
 
     @property
-    def model_pod(self) -> Object:
+    def model_pod(self) -> Pod:
         """The pod that the workload would create now, or else an existing pod, or an empty pod."""
-        empty = {"metadata": {"namespace": self.workload.namespace}, "spec": {}}
-        return self.next_pod or next(iter(self.pods), empty)
+        if known := self.next_pod or next(iter(self.pods), None):
+            return known
+        return Pod.parse({"metadata": {"namespace": self.workload.namespace}, "spec": {}})
 
     @property
     def replicas(self) -> int:
@@ -129,7 +130,7 @@ class Program:
         return not (spec.get("paused") or is_rolling or is_manual)
 
     @property
-    def all_pods(self) -> list[Object]:
+    def all_pods(self) -> list[Pod]:
         """The workload's running or starting pods, then the pod it would create next, if known."""
         return [*self.pods, *filter(None, [self.next_pod])]
 
@@ -153,17 +154,16 @@ def programs(cluster: Snapshot) -> list[Program]:
     Workloads that use no controller are included. Pods that have ended or are being deleted are
     left out.
     """
-    pods: dict[Workload, list[Object]] = defaultdict(list)
+    pods: dict[Workload, list[Pod]] = defaultdict(list)
     for pod in filter(is_live, cluster.pods.values()):
-        pods[Workload.of(pod)].append(pod)
-    templates: dict[tuple[str, str], list[Object]] = defaultdict(list)
+        pods[pod.workload].append(pod)
+    templates: dict[tuple[str, str], list[Template]] = defaultdict(list)
     for template in sorted(cluster.templates.values(), key=_age, reverse=True):
-        metadata = template["metadata"]
-        if label := metadata.get("labels", {}).get(LABEL):
-            templates[metadata["namespace"], label].append(template)
+        if label := template.labels.get(LABEL):
+            templates[template.namespace, label].append(template)
     workloads = {*cluster.workloads, *pods}
     if cluster.is_partial:
-        workloads |= {Workload.of_template(own[0]) for own in templates.values()}
+        workloads |= {own[0].workload for own in templates.values()}
     return [
         Program(
             workload,
@@ -229,20 +229,19 @@ def _with_annotated_claim(pod: Object) -> Object:
     return {**spec, **in_their_lists(spec, containers), "resourceClaims": [*entries, entry]}
 
 
-def our_claims(cluster: Snapshot, pod: Object) -> Iterator[PodClaim]:
+def our_claims(cluster: Snapshot, pod: Pod) -> Iterator[PodClaim]:
     """Yield the claims of a pod that ask for devices of this driver."""
-    for entry, key in claims_of(pod):
+    for entry, key in pod.claims():
         claim = cluster.claims.get(key)
-        template = f"{pod['metadata']['namespace']}/{entry.get('resourceClaimTemplateName')}"
-        source = claim or cluster.templates.get(template)
-        if claim is not None and "allocation" in claim.get("status", {}):
-            if names := {result["device"] for result in results(claim)}:
+        source = claim or cluster.templates.get(f"{pod.namespace}/{entry.template}")
+        if claim is not None and claim.is_allocated:
+            if names := {result.device for result in claim.results}:
                 held = [
                     controller for controller in cluster.controllers if controller.name in names
                 ]
-                yield PodClaim(entry, devices_of(claim), claim, held)
-        elif source is not None and cluster.is_ours(devices_of(source)):
-            yield PodClaim(entry, devices_of(source), claim)
+                yield PodClaim(entry, claim.devices, claim, held)
+        elif source is not None and cluster.is_ours(source.devices):
+            yield PodClaim(entry, source.devices, claim)
 
 
 def allocated_to(cluster: Snapshot, program: Program) -> list[Controller]:
@@ -277,10 +276,7 @@ def containers_with(pod: Object, claim: str) -> list[Object]:
 
 def class_specs(cluster: Snapshot, devices: Object) -> list[Object]:
     """Return the specs of the DeviceClasses that the `devices` field of a claim names."""
-    names = (
-        option["deviceClassName"] for request in requests(devices) for option in options(request)
-    )
-    return [cluster.classes.get(name, {}).get("spec", {}) for name in dict.fromkeys(names)]
+    return [found.raw["spec"] for found in cluster.classes_of(Devices.parse(devices))]
 
 
 def has_discovery(cluster: Snapshot, devices: Object, word: str) -> bool:
@@ -300,4 +296,8 @@ def is_for_media_bus(cluster: Snapshot, claim: PodClaim) -> bool:
     """
     if claim.held:
         return all(controller.is_media_bus for controller in claim.held)
-    return "mediaBus" in json.dumps([claim.devices, class_specs(cluster, claim.devices)])
+    selectors = [
+        selector for found in cluster.classes_of(claim.devices) for selector in found.selectors
+    ]
+    selectors += (selector for option in claim.devices.options for selector in option.selectors)
+    return any("mediaBus" in selector for selector in selectors)

@@ -7,22 +7,33 @@ a claim: the request's field `exactly`, or one entry of its `firstAvailable`.
 
 from __future__ import annotations
 
-import json
 import time
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import Any
+from typing import Any, TypeVar
 
 from .finding import Finding
+from .kinds.claims import Claim, DeviceClass, Devices, Template
+from .kinds.metadata import Resource
+from .kinds.nodes import Node
+from .kinds.pods import Event, Pod
+from .kinds.quotas import Quota
+from .kinds.slices import Device, Slice, TaintRule
+from .kinds.storage import PersistentVolume, VolumeClaim
+from .kinds.taints import Taint
+from .kinds.workloads import WorkloadObject
 from .objects import GROUP, Object, Peripheral, address_of
-from .ownership import NOT_SHARED, RESERVED_FOR, kept_by_node
-from .verdict import verdict
+from .ownership import RESERVED_FOR
+from .verdict import fault, verdict
 from .workloads import Workload
 
 # The longest value of a device attribute in a ResourceSlice, in bytes.
 MAX_NAME = 64
 _NO_INPUT_NODE = f"{GROUP}/no-input-node"
+_WORKLOAD_KINDS = ("Deployment", "StatefulSet", "DaemonSet")
+_Kind = TypeVar("_Kind", bound=Resource)
 
 
 @dataclass(frozen=True)
@@ -36,7 +47,7 @@ class Controller:
     name: str
     node: str
     attributes: Mapping[str, Any]
-    taints: Sequence[Object]
+    taints: Sequence[Taint]
     # The ResourceClaim to which the device is allocated, as namespace/name. Empty if it is free.
     claim: str
 
@@ -74,19 +85,22 @@ class Snapshot:
     name of an object without a namespace.
     """
 
-    pods: Mapping[str, Object] = field(default_factory=dict)
-    workloads: Mapping[Workload, Object] = field(default_factory=dict)
-    claims: Mapping[str, Object] = field(default_factory=dict)
-    templates: Mapping[str, Object] = field(default_factory=dict)
-    classes: Mapping[str, Object] = field(default_factory=dict)
-    slices: Mapping[str, Object] = field(default_factory=dict)
-    peripherals: Mapping[str, Object] = field(default_factory=dict)
-    # The Nodes. Empty if the user may not list them.
-    nodes: Mapping[str, Object] = field(default_factory=dict)
-    # The events of pods. They are read only while a pod with a claim is pending.
-    events: Mapping[str, Object] = field(default_factory=dict)
-    # The DeviceTaintRules, which are read in the same case.
-    taint_rules: Mapping[str, Object] = field(default_factory=dict)
+    pods: Mapping[str, Pod] = field(default_factory=dict)
+    workloads: Mapping[Workload, WorkloadObject] = field(default_factory=dict)
+    claims: Mapping[str, Claim] = field(default_factory=dict)
+    templates: Mapping[str, Template] = field(default_factory=dict)
+    classes: Mapping[str, DeviceClass] = field(default_factory=dict)
+    slices: Sequence[Slice] = ()
+    peripherals: Mapping[str, Peripheral] = field(default_factory=dict)
+    nodes: Mapping[str, Node] = field(default_factory=dict)
+    # The events of pods.
+    events: Sequence[Event] = ()
+    taint_rules: Sequence[TaintRule] = ()
+    quotas: Mapping[str, Quota] = field(default_factory=dict)
+    volume_claims: Mapping[str, VolumeClaim] = field(default_factory=dict)
+    volumes: Mapping[str, PersistentVolume] = field(default_factory=dict)
+    # The kinds that the user may not read, such as "Node". Their fields are empty.
+    unreadable: frozenset[str] = frozenset()
     # True if this contains only what the web page may read: the Peripherals, the templates, and
     # some workloads and claims.
     is_partial: bool = False
@@ -97,6 +111,52 @@ class Snapshot:
     # Whether an admission policy keeps claims from the devices of other namespaces. None if that is
     # unknown, or if no device is reserved.
     has_reservation_policy: bool | None = None
+
+    @classmethod
+    def of(
+        cls,
+        objects: Iterable[Object],
+        unreadable: Iterable[str] = (),
+        *,
+        is_partial: bool = False,
+        fixed: Collection[Workload] = (),
+        has_reservation_policy: bool | None = None,
+    ) -> Snapshot:
+        """Parse objects of any kinds. `unreadable` names the kinds that the user may not read.
+
+        Each object needs its field `kind`. kubectl adds that field to the items of a list, but the
+        API server does not. ResourceSlices have to be those of this driver.
+        """
+        by_kind: dict[str, list[Object]] = defaultdict(list)
+        for item in objects:
+            by_kind[item["kind"]].append(item)
+
+        def by_key(kind: str, parse: Callable[[Object], _Kind]) -> dict[str, _Kind]:
+            return {parsed.key: parsed for parsed in map(parse, by_kind[kind])}
+
+        workloads = (
+            WorkloadObject.parse(item) for kind in _WORKLOAD_KINDS for item in by_kind[kind]
+        )
+        peripherals = map(Peripheral.parse, by_kind["Peripheral"])
+        return cls(
+            pods=by_key("Pod", Pod.parse),
+            workloads={item.workload: item for item in workloads},
+            claims=by_key("ResourceClaim", Claim.parse),
+            templates=by_key("ResourceClaimTemplate", Template.parse),
+            classes=by_key("DeviceClass", DeviceClass.parse),
+            slices=[*map(Slice.parse, by_kind["ResourceSlice"])],
+            peripherals={known.name: known for known in peripherals},
+            nodes=by_key("Node", Node.parse),
+            events=[*map(Event.parse, by_kind["Event"])],
+            taint_rules=[*map(TaintRule.parse, by_kind["DeviceTaintRule"])],
+            quotas=by_key("ResourceQuota", Quota.parse),
+            volume_claims=by_key("PersistentVolumeClaim", VolumeClaim.parse),
+            volumes=by_key("PersistentVolume", PersistentVolume.parse),
+            unreadable=frozenset(unreadable),
+            is_partial=is_partial,
+            fixed=fixed,
+            has_reservation_policy=has_reservation_policy,
+        )
 
     @classmethod
     def partial(
@@ -120,15 +180,14 @@ class Snapshot:
         for known in sorted((*on, *off), key=lambda known: known.is_shared):
             empty: Object = {"spec": {"nodeName": known.node, "devices": []}}
             slices.setdefault(known.node, empty)["spec"]["devices"].append(_device_of(known))
-        return cls(
-            workloads=workloads,
-            templates={key_of(item): item for item in templates},
-            slices=slices,
-            peripherals={key_of(item): item for item in peripherals},
-            claims={key_of(item): item for item in claims},
-            is_partial=True,
-            fixed=fixed,
-        )
+        objects = [
+            *({**item, "kind": "ResourceSlice"} for item in slices.values()),
+            *({**item, "kind": "ResourceClaimTemplate"} for item in templates),
+            *({**item, "kind": "Peripheral"} for item in peripherals),
+            *({**item, "kind": "ResourceClaim"} for item in claims),
+        ]
+        typed = {workload: WorkloadObject.parse(item) for workload, item in workloads.items()}
+        return replace(cls.of(objects, is_partial=True, fixed=fixed), workloads=typed)
 
     @cached_property
     def controllers(self) -> list[Controller]:
@@ -138,38 +197,34 @@ class Snapshot:
         """
         # A user who may read only one namespace sees the claims of other namespaces only in the
         # status of the Peripherals.
-        holders = {
-            name: claim_key for name in self.peripherals for claim_key in self.paired(name).claims
-        }
+        holders = {name: key for name, known in self.peripherals.items() for key in known.claims}
         holders |= {
-            result["device"]: key
+            result.device: key
             for key, claim in self.claims.items()
-            for result in results(claim)
-            if not result.get("adminAccess")
+            for result in claim.results
+            if not result.has_admin_access
         }
         return [
             Controller(
-                device["name"],
-                found["spec"].get("nodeName", ""),
-                {
-                    name: next(iter(typed_value.values()))
-                    for name, typed_value in device.get("attributes", {}).items()
-                },
-                [*device.get("taints", ()), *self._taints_from_rules(found, device["name"])],
-                holders.get(device["name"], ""),
+                device.name,
+                listed.node,
+                device.attributes,
+                self._taints_of(listed.pool, device),
+                holders.get(device.name, ""),
             )
-            for found in self.slices.values()
-            for device in found["spec"].get("devices") or ()
+            for listed in self.slices
+            for device in listed.devices
         ]
 
-    def _taints_from_rules(self, resource_slice: Object, device: str) -> Iterator[Object]:
-        """Yield the taints that DeviceTaintRules give a device, each with its `rule`."""
-        pool = resource_slice["spec"].get("pool", {}).get("name")
-        own = {"driver": GROUP, "pool": pool, "device": device}
-        for name, rule in self.taint_rules.items():
-            selector = rule["spec"].get("deviceSelector")
-            if selector is not None and selector.items() <= own.items():
-                yield {**rule["spec"]["taint"], "rule": name}
+    def _taints_of(self, pool: str, device: Device) -> list[Taint]:
+        """Return the taints that a device has in its ResourceSlice and from DeviceTaintRules."""
+        rules = (rule for rule in self.taint_rules if rule.applies_to(pool, device.name))
+        return [*device.taints, *(rule.taint for rule in rules)]
+
+    @cached_property
+    def _controllers_by_name(self) -> Mapping[str, Controller]:
+        # While a radio moves, two slices can list a device. The first slice then counts.
+        return {controller.name: controller for controller in reversed(self.controllers)}
 
     @cached_property
     def switched_on(self) -> Snapshot:
@@ -178,9 +233,9 @@ class Snapshot:
         Unlike `all_connected`, the copy also lacks the taints of a controller that is off.
         """
 
-        def without_taints(device: Object) -> Object:
-            taints = [taint for taint in device.get("taints", ()) if not _is_for_sleep(taint)]
-            return {**device, "taints": taints}
+        def without_taints(device: Device) -> Device:
+            taints = tuple(taint for taint in device.taints if not _is_for_sleep(taint))
+            return device._replace(taints=taints)
 
         return self.all_connected._with_devices(without_taints)
 
@@ -194,43 +249,26 @@ class Snapshot:
 
     def controller(self, name: str) -> Controller | None:
         """Return the controller whose Peripheral has this name, or None if no slice lists it."""
-        return next((found for found in self.controllers if found.name == name), None)
+        return self._controllers_by_name.get(name)
 
     def paired(self, name: str) -> Peripheral:
         """Return the parsed Peripheral with this name, or an empty Peripheral if it is unknown."""
-        return Peripheral.parse(self.peripherals.get(name, {"metadata": {"name": name}}))
+        return self.peripherals.get(name) or Peripheral.parse({"metadata": {"name": name}})
 
     def fault_of(self, controller: Controller) -> Finding | None:
         """Return a finding if a controller's Peripheral keeps it from pods, otherwise None."""
-        known = self.paired(controller.name)
-        if known.is_blocked:
-            unblock = f"kubectl bluetooth unblock {known.address}"
-            return Finding("problem", f"{controller} is blocked.", unblock)
-        if known.belongs_to_node:
-            return kept_by_node(known)
-        if known.ready.status == "False":
-            command = f"kubectl describe peripheral {controller.name}"
-            if known.ready.reason == "KeyMissing":
-                command = f"kubectl bluetooth pair {known.address}"
-            return Finding("problem", f"{controller}: {known.ready.message}", command)
-        return None
+        return fault(self.paired(controller.name), str(controller))
 
     def link_fault_of(self, controller: Controller) -> Finding | None:
         """Return a problem if a ready controller cannot connect, as on a cable."""
         found = verdict(self.paired(controller.name))
         return found if found is not None and found.status == "problem" else None
 
-    def events_of(self, pod: Object) -> list[Object]:
+    def events_of(self, pod: Pod) -> list[Event]:
         """Return the events of a pod, beginning with the event that has occurred last."""
-
-        def last_time(event: Object) -> str:
-            observed = (event.get("series") or {}).get("lastObservedTime")
-            return str(observed or event.get("lastTimestamp") or event.get("eventTime") or "")
-
-        uid = pod["metadata"]["uid"]
-        own = (event for event in self.events.values() if event["involvedObject"].get("uid") == uid)
+        own = (event for event in self.events if event.about == pod.metadata.uid)
         # The API server lists the events of a pod in the order of their creation.
-        return sorted(own, key=last_time)[::-1]
+        return sorted(own, key=lambda event: event.time)[::-1]
 
     def with_attribute(self, name: str, value: object, device: str = "") -> Snapshot:
         """Return a copy of this cluster in which a device's attribute `name` is set to `value`.
@@ -238,9 +276,10 @@ class Snapshot:
         If `device` is empty, the attribute is set on every device.
         """
 
-        def changed(found: Object) -> Object:
-            attributes = {**found.get("attributes", {}), name: {"value": value}}
-            return {**found, "attributes": attributes} if device in ("", found["name"]) else found
+        def changed(found: Device) -> Device:
+            if device not in ("", found.name):
+                return found
+            return found._replace(attributes={**found.attributes, name: value})
 
         return self._with_devices(changed)
 
@@ -252,94 +291,77 @@ class Snapshot:
         changed = self.with_attribute("connected", True, name)
         first = {found.name for found in changed.controllers if found.is_on}
 
-        def rank(device: Object) -> tuple[bool, bool]:
-            return self.paired(device["name"]).is_shared, device["name"] not in first
+        def rank(device: Device) -> tuple[bool, bool]:
+            return self.paired(device.name).is_shared, device.name not in first
 
-        slices = {
-            key: {"spec": {**found["spec"], "devices": sorted(found["spec"]["devices"], key=rank)}}
-            for key, found in changed.slices.items()
-        }
-        return replace(self, slices=slices)
+        return changed._with_lists(lambda devices: sorted(devices, key=rank))
 
     def with_reservations(self, names: Collection[str], namespace: str) -> Snapshot:
         """Return a copy of this cluster whose slices reserve these devices for a namespace."""
-        changed = self
-        for name in names:
-            changed = changed.with_attribute(RESERVED_FOR, namespace, name)
-        return changed
+
+        def reserved(device: Device) -> Device:
+            if device.name not in names:
+                return device
+            return device._replace(attributes={**device.attributes, RESERVED_FOR: namespace})
+
+        return self._with_devices(reserved)
 
     def without_sharing(self, names: Collection[str]) -> Snapshot:
         """Return a copy of this cluster in which these keyboards of the node belong to pods."""
 
-        def for_pods(device: Object) -> Object:
-            known = self.paired(device["name"])
+        def for_pods(device: Device) -> Device:
+            known = self.paired(device.name)
             if known.name not in names or known.is_blocked or known.is_deleted:
                 return device
-            attributes = dict(device.get("attributes", {}))
+            attributes = dict(device.attributes)
             attributes.pop("unavailable", None)
             if known.input_kind:  # without device taints, the operator hides the kind
-                attributes["inputKind"] = {"value": known.input_kind}
-            taints = [taint for taint in device.get("taints", ()) if taint["key"] != _NO_INPUT_NODE]
-            return {**device, "attributes": attributes, "taints": taints}
+                attributes["inputKind"] = known.input_kind
+            taints = tuple(taint for taint in device.taints if taint.key != _NO_INPUT_NODE)
+            return Device(device.name, attributes, taints)
 
         peripherals = {
-            name: {**item, "spec": item["spec"] | NOT_SHARED} if name in names else item
-            for name, item in self.peripherals.items()
+            name: replace(known, is_shared=False) if name in names else known
+            for name, known in self.peripherals.items()
         }
         return replace(self._with_devices(for_pods), peripherals=peripherals)
 
     def without_device(self, name: str) -> Snapshot:
         """Return a copy of this cluster whose ResourceSlices do not list a device."""
-        slices = {}
-        for key, resource_slice in self.slices.items():
-            listed = resource_slice["spec"].get("devices") or ()
-            others = [device for device in listed if device["name"] != name]
-            slices[key] = {"spec": {**resource_slice["spec"], "devices": others}}
-        return replace(self, slices=slices)
+        return self._with_lists(lambda devices: (found for found in devices if found.name != name))
 
     def on_node(self, node: str) -> Snapshot:
         """Return a copy of this cluster that has only the controllers of one node."""
-        slices = {
-            key: found
-            for key, found in self.slices.items()
-            if found["spec"].get("nodeName") == node
-        }
-        return replace(self, slices=slices)
+        return replace(self, slices=[listed for listed in self.slices if listed.node == node])
 
     def with_workload(self, item: Object) -> Snapshot:
         """Return a copy of this cluster with a workload, which the user may get but not list."""
-        return replace(self, workloads={Workload.of(item): item, **self.workloads})
+        parsed = WorkloadObject.parse(item)
+        return replace(self, workloads={parsed.workload: parsed, **self.workloads})
 
-    def _with_devices(self, changed: Callable[[Object], Object]) -> Snapshot:
+    def _with_devices(self, changed: Callable[[Device], Device]) -> Snapshot:
         """Return a copy of this cluster in which a function has changed each device."""
-        slices = {
-            key: {
-                "spec": {
-                    **resource_slice["spec"],
-                    "devices": [*map(changed, resource_slice["spec"].get("devices") or ())],
-                }
-            }
-            for key, resource_slice in self.slices.items()
-        }
+        return self._with_lists(lambda devices: map(changed, devices))
+
+    def _with_lists(self, changed: Callable[[Sequence[Device]], Iterable[Device]]) -> Snapshot:
+        """Return a copy of this cluster in which a function has changed each slice's devices."""
+        slices = [listed._replace(devices=tuple(changed(listed.devices))) for listed in self.slices]
         return replace(self, slices=slices)
 
-    def our_names(self, known: Mapping[str, Object], namespace: str) -> list[str]:
+    def our_names(self, known: Mapping[str, Claim | Template], namespace: str) -> list[str]:
         """Return the names of a namespace's claims or templates that request this driver's devices.
 
         `known` contains the claims or the templates to search.
         """
         return [
-            item["metadata"]["name"]
+            item.name
             for item in known.values()
-            if item["metadata"]["namespace"] == namespace and self.is_ours(devices_of(item))
+            if item.namespace == namespace and self.is_ours(item.devices)
         ]
 
-    def users(self, claim: str) -> list[Object]:
+    def users(self, claim: str) -> list[Pod]:
         """Return the known pods for which a claim, given as namespace/name, is reserved."""
-        namespace = claim.partition("/")[0]
-        status = self.claims.get(claim, {}).get("status", {})
-        keys = (f"{namespace}/{user['name']}" for user in status.get("reservedFor", ()))
-        return [self.pods[key] for key in keys if key in self.pods]
+        return [self.pods[key] for key in self._reserved_for(claim) if key in self.pods]
 
     def can_stop(self, workload: Workload) -> bool:
         """Return whether a workload is a known Deployment or StatefulSet that may be scaled."""
@@ -353,8 +375,8 @@ class Snapshot:
         """
         if controller.claim in self.claims and not self.is_partial:
             pods = self.users(controller.claim)
-            running = {Workload.of(pod) for pod in pods if is_live(pod)}
-            return running | set(filter(self._has_replicas, map(Workload.of, pods)))
+            running = {pod.workload for pod in pods if pod.is_live}
+            return running | {pod.workload for pod in pods if self._has_replicas(pod.workload)}
         names = self._pod_names(controller)
         users = {user for user in (*self.workloads, own) if any(map(user.has_pod, names))}
         if not users:
@@ -369,56 +391,63 @@ class Snapshot:
             names = self._pod_names(controller)
             users = [user for user in self.workloads if any(map(user.has_pod, names))]
             return bool(users) and not any(map(self._has_replicas, users))
-        reserved = self.claims[controller.claim].get("status", {}).get("reservedFor", ())
-        is_for_pods = bool(reserved) and all(user["resource"] == "pods" for user in reserved)
-        return is_for_pods and not any(map(is_live, self.users(controller.claim)))
+        reserved = self.claims[controller.claim].reserved_for
+        is_for_pods = bool(reserved) and all(user.is_pod for user in reserved)
+        return is_for_pods and not any(pod.is_live for pod in self.users(controller.claim))
 
-    def claims_of_pods(self, workload: Workload) -> list[Object]:
+    def claims_of_pods(self, workload: Workload) -> list[Claim]:
         """Return the claims that the pods of a workload own or use, judging by the pods' names."""
         found = []
         for claim in self.claims.values():
-            metadata = claim["metadata"]
-            reserved = claim.get("status", {}).get("reservedFor", ())
-            pods = (*reserved, *metadata.get("ownerReferences", ()))
-            if any(workload.has_pod(f"{metadata['namespace']}/{pod['name']}") for pod in pods):
+            owners = (f"{claim.namespace}/{owner.name}" for owner in claim.metadata.owners)
+            if any(map(workload.has_pod, (*self._reserved_for(claim.key), *owners))):
                 found.append(claim)
         return found
 
     def has_waiting_claim(self, workload: Workload) -> bool:
         """Return whether the web page can see a claim of a workload that waits for controllers."""
         claims = self.claims_of_pods(workload) if self.is_partial else []
-        return any(
-            "allocation" not in claim.get("status", {}) and self.is_ours(devices_of(claim))
-            for claim in claims
-        )
+        return any(not claim.is_allocated and self.is_ours(claim.devices) for claim in claims)
 
     def _has_replicas(self, workload: Workload) -> bool:
-        return bool(self.workloads.get(workload, {}).get("spec", {}).get("replicas"))
+        return workload in self.workloads and self.workloads[workload].replicas > 0
+
+    def _reserved_for(self, key: str) -> list[str]:
+        """Return the users of a claim. The claim and its users are given as namespace/name."""
+        claim = self.claims.get(key)
+        if claim is None:
+            return []
+        return [f"{claim.namespace}/{user.name}" for user in claim.reserved_for]
 
     def _pod_names(self, controller: Controller) -> list[str]:
         """Return the pods of a controller as namespace/name, without reading any pod."""
-        namespace = controller.claim.partition("/")[0]
-        reserved = self.claims.get(controller.claim, {}).get("status", {}).get("reservedFor", ())
-        names = [f"{namespace}/{user['name']}" for user in reserved]
-        return names or list(self.paired(controller.name).pods)
+        return self._reserved_for(controller.claim) or list(self.paired(controller.name).pods)
+
+    def classes_of(self, devices: Devices) -> list[DeviceClass]:
+        """Return the DeviceClasses that a claim names, as far as they exist."""
+        names = dict.fromkeys(option.device_class for option in devices.options)
+        return [self.classes[name] for name in names if name in self.classes]
 
     def is_ours(self, devices: Object) -> bool:
-        """Return whether the `devices` field of a claim requests a device of this driver.
+        """Return whether a claim requests a device of this driver.
 
-        It does if the name of the driver occurs in that field or in one of its DeviceClasses.
+        It does if the name of the driver occurs in a selector, in the parameters or in a toleration
+        of the claim or of one of its DeviceClasses.
         """
-        classes = (
-            option["deviceClassName"]
-            for request in requests(devices)
-            for option in options(request)
-        )
-        specs = [self.classes.get(name, {}).get("spec") for name in classes]
-        return GROUP in json.dumps([devices, specs])
+        devices = devices if isinstance(devices, Devices) else Devices.parse(devices)
+        texts = [block.driver for block in devices.config]
+        for option in devices.options:
+            texts += option.selectors
+            texts += (toleration.key for toleration in option.tolerations)
+        for device_class in self.classes_of(devices):
+            texts += device_class.selectors
+            texts += (block.driver for block in device_class.config)
+        return any(GROUP in text for text in texts)
 
 
-def _is_for_sleep(taint: Object) -> bool:
+def _is_for_sleep(taint: Taint) -> bool:
     """Return whether the operator removes a taint as soon as the controller connects."""
-    return taint["key"] == f"{GROUP}/disconnected" or taint.get("value") == "toleration-expired"
+    return taint.key == f"{GROUP}/disconnected" or taint.value == "toleration-expired"
 
 
 def key_of(item: Object) -> str:
@@ -429,11 +458,6 @@ def key_of(item: Object) -> str:
 def annotations_of(item: Object) -> dict[str, str]:
     """Return the annotations of a Kubernetes object or of a pod template."""
     return dict(item.get("metadata", {}).get("annotations", {}))
-
-
-def describe_command(pod: Object) -> str:
-    """Return the `kubectl describe` command line for a pod, which shows the pod's events."""
-    return f"kubectl describe pod {pod['metadata']['name']} -n {pod['metadata']['namespace']}"
 
 
 def results(claim: Object) -> list[Object]:

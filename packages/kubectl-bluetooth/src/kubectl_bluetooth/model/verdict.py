@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from .finding import Finding, Status
 from .objects import Peripheral
+from .ownership import kept_by_node
 from .reasons import words_for
 
 
@@ -29,3 +30,18 @@ def verdict(known: Peripheral) -> Finding | None:
     if arguments:
         return Finding(status, f"{known}: {text} run:", f"kubectl {arguments}")
     return Finding(status, f"{known}: {text}")
+
+
+def fault(known: Peripheral, label: str) -> Finding | None:
+    """Return a problem if a Peripheral keeps its device from pods. `label` names the device."""
+    if known.is_blocked:
+        unblock = f"kubectl bluetooth unblock {known.address}"
+        return Finding("problem", f"{label} is blocked.", unblock)
+    if known.belongs_to_node:
+        return kept_by_node(known)
+    if known.ready.status == "False":
+        command = f"kubectl describe peripheral {known.name}"
+        if known.ready.reason == "KeyMissing":
+            command = f"kubectl bluetooth pair {known.address}"
+        return Finding("problem", f"{label}: {known.ready.message}", command)
+    return None

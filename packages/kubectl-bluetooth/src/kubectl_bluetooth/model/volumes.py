@@ -19,8 +19,8 @@ _RETAIN = f"""--patch='{{"spec":{{"{_POLICY}":{{"whenScaled":"Retain"}}}}}}'"""
 
 def loses_volumes(cluster: Snapshot, workload: Workload) -> bool:
     """Return whether scaling a workload down would delete PersistentVolumeClaims."""
-    spec = cluster.workloads.get(workload, {}).get("spec", {})
-    return bool(spec.get("replicas")) and spec.get(_POLICY, {}).get("whenScaled") == "Delete"
+    item = cluster.workloads.get(workload)
+    return item is not None and item.replicas > 0 and item.deletes_volumes_when_scaled
 
 
 def volume_loss(cluster: Snapshot, scaled_down: Iterable[Workload]) -> Finding | None:

@@ -17,12 +17,9 @@ from types import FrameType
 from typing import TYPE_CHECKING, Any
 
 from ...cluster import lookup
-from ...cluster.claim_output import print_yaml
 from ...cluster.device_names import ask_for_name
 from ...cluster.kubectl import Kubectl, KubectlError, Object
 from ...cluster.lookup import find
-from ...model.claims import printed_claim, single_claim, speakers
-from ...model.claims.selection import Selection
 from ...model.objects import (
     ADAPTERS,
     GROUP,
@@ -96,6 +93,9 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
             terminal.say("The device is paired.")
         write(kubectl.get(REQUESTS, name), options.output)
         return OK
+    from ...cluster.claim_output import print_yaml
+    from ...model.claims import printed_claim, single_claim, speakers
+    from ...model.claims.selection import Selection
     from . import next_step
 
     paired = find(kubectl, request.peripheral)

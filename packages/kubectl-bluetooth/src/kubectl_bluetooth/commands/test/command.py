@@ -20,7 +20,7 @@ from ...model.claims.hidraw_parameters import HIDRAW, WHICH_DEVICES
 from ...model.claims.single_claim import NO_INPUT
 from ...model.objects import GROUP, PERIPHERALS, Peripheral
 from ...model.ownership import about_node_keyboard
-from ...model.snapshot import Snapshot, key_of
+from ...model.snapshot import Snapshot
 from ...model.text import readable
 from ...model.volumes import volume_loss
 from ...model.workloads import Workload
@@ -141,7 +141,7 @@ def _lacks_hidraw(kubectl: Kubectl, device: Peripheral) -> bool:
     The result is False if the user may not read them. The pod then reports a missing device.
     """
     try:
-        cluster = Snapshot(slices={key_of(item): item for item in kubectl.items(*OUR_SLICES)})
+        cluster = Snapshot.of(kubectl.items(*OUR_SLICES))
     except KubectlError as error:
         if error.reason != "Forbidden":
             raise
@@ -164,7 +164,7 @@ def _how_to_stop(kubectl: Kubectl, device: Peripheral) -> Iterator[str]:
             if workload.use:
                 stored = place.get(workload.kind, workload.name)
                 replicas = stored["spec"]["replicas"]
-                if loss := volume_loss(Snapshot(workloads={workload: stored}), [workload]):
+                if loss := volume_loss(Snapshot.of([stored]), [workload]):
                     yield loss.text
                     yield f"    {loss.command}"
                     return

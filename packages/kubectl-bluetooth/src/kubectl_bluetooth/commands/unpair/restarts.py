@@ -17,7 +17,7 @@ from ...model.forecast.shortage import advice_without_missing
 from ...model.forecast.turn import advice, to_restart, to_stop_rivals
 from ...model.objects import Peripheral
 from ...model.programs import Program, allocated_to, our_claims, programs
-from ...model.snapshot import Snapshot, key_of
+from ...model.snapshot import Snapshot
 from ...model.text import readable
 from ...model.workloads import Workload
 from ...problem import Problem
@@ -138,7 +138,7 @@ class Restarts:
         end = time.monotonic() + _PUBLISHED_WITHIN
         while time.monotonic() < end:
             slices = self._kubectl.items(*read_cluster.OUR_SLICES)
-            cluster = Snapshot(slices={key_of(item): item for item in slices})
+            cluster = Snapshot.of(slices)
             controller = cluster.controller(self._device.name)
             if controller is None or "unavailable" in controller.attributes:
                 return

@@ -10,6 +10,8 @@ from ...model.claims.selection import FIXED_ORDER_ANNOTATION, NO_WAKE_PRESS_ANNO
 from ...model.claims.template import has_preset_game, template
 from ...model.diagnosis import mount_collisions, privilege
 from ...model.diagnosis.mount_collisions import Collision
+from ...model.kinds.claims import Template
+from ...model.kinds.pods import ClaimEntry
 from ...model.managers import is_of_helm
 from ...model.objects import GROUP, Peripheral
 from ...model.pod_containers import running_containers
@@ -86,7 +88,9 @@ def goal_for(
     if selection.js0:
         fixed_paths.check_js0(wanted, container)
     wanted["metadata"]["annotations"] = _template_annotations(program, wanted, container, options)
-    with_udev = mount_collisions.has_udev_entries(now, PodClaim({}, devices_of(wanted)))
+    with_udev = mount_collisions.has_udev_entries(
+        now, PodClaim(ClaimEntry(OWN_CLAIM), Template.parse(wanted).devices)
+    )
     collisions = mount_collisions.collisions(spec, container, OWN_CLAIM, with_udev=with_udev)
     needs = {
         SDL: privilege.needs_variable(now, devices_of(wanted), container),

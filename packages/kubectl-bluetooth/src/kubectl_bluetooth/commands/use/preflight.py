@@ -14,6 +14,7 @@ from ...model.finding import Finding
 from ...model.forecast.forecast import Forecast
 from ...model.forecast.handover import forecast_with_handover
 from ...model.forecast.turn import Move, Stop, notes_on_tools, stopped_by, to_play, to_stop_rivals
+from ...model.kinds.claims import DeviceClass
 from ...model.programs import Program
 from ...model.snapshot import Snapshot, devices_of
 from ...model.text import readable
@@ -31,7 +32,8 @@ _NO_TAINTS = (
 
 def forecast_with(now: Snapshot, program: Program, template: Object) -> Forecast:
     """Forecast the next start of a workload with a claim from `template`."""
-    classes = {single_claim.DEVICE_CLASS: single_claim.device_class(), **now.classes}
+    default = DeviceClass.parse(single_claim.device_class())
+    classes = {default.name: default, **now.classes}
     return forecast_with_handover(replace(now, classes=classes), program, devices_of(template))
 
 

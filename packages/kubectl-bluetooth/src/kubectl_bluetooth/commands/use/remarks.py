@@ -10,6 +10,8 @@ from ...model.claims.selection import Selection
 from ...model.diagnosis import mount_collisions, privilege
 from ...model.diagnosis.mount_collisions import Collision
 from ...model.finding import Finding
+from ...model.kinds.claims import Template
+from ...model.kinds.workloads import WorkloadObject
 from ...model.managers import manager_of
 from ...model.operator_release import too_old
 from ...model.pod_containers import containers_of
@@ -61,7 +63,7 @@ def notes(now: Snapshot, program: Program, goal: Goal) -> Iterator[str]:
         container["name"] for container in containers if container["name"] != chosen
     ):
         yield f"The container {chosen} gets the controllers. --container chooses another: {others}."
-    for claim in our_claims(now, program.next_pod or {}):
+    for claim in our_claims(now, program.model_pod):
         if claim.name != OWN_CLAIM:
             yield f"It also keeps its claim {claim.name}, which needs controllers of its own."
     if not goal.by_annotation and set(claim_names(goal.container)) - {OWN_CLAIM}:
@@ -108,5 +110,7 @@ def warnings(
         found for found in containers_of(item) if found["name"] == goal.container["name"]
     )
     container = {**container, "volumeMounts": mounts}
-    changed = replace(program, item=item, templates=[goal.template])
+    changed = replace(
+        program, item=WorkloadObject.parse(item), templates=[Template.parse(goal.template)]
+    )
     return privilege.warnings(now, changed, spec, container, devices_of(goal.template))

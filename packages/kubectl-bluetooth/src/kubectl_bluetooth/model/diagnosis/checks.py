@@ -7,7 +7,7 @@ from starting. The mount is checked first, because it is the cause that the user
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from difflib import get_close_matches
 from enum import Enum, auto
@@ -19,6 +19,8 @@ from ..forecast.gains import Gain, losses
 from ..forecast.matching import can_get
 from ..forecast.shortage import find_unmatched_request
 from ..forecast.turn import advice
+from ..kinds.claims import Claim, Template
+from ..kinds.pods import Pod
 from ..managers import manager_of, source_of
 from ..objects import Object
 from ..pod_containers import running_containers
@@ -94,7 +96,7 @@ def about(workload: Workload, finding: Finding) -> Finding:
     return replace(finding, text=readable(f"{workload}: {finding.text}"))
 
 
-def collisions_in(cluster: Snapshot, pod: Object) -> Iterator[tuple[PodClaim, list[Collision]]]:
+def collisions_in(cluster: Snapshot, pod: Pod) -> Iterator[tuple[PodClaim, list[Collision]]]:
     """Yield the mounts of a pod that hide the device files or udev entries of its controllers.
 
     Each result is a claim, together with the colliding mounts of one container that uses it.
@@ -123,7 +125,7 @@ def use_again(program: Program, *more: str) -> str:
     return Selection.of(program.templates[0]).command(program.workload, *more)
 
 
-def _claims(cluster: Snapshot, pods: Sequence[Object]) -> Iterator[tuple[Object, PodClaim]]:
+def _claims(cluster: Snapshot, pods: Sequence[Pod]) -> Iterator[tuple[Pod, PodClaim]]:
     """Yield a pair of pod and claim for each claim of these pods for this driver's devices."""
     return ((pod, claim) for pod in pods for claim in our_claims(cluster, pod))
 
@@ -172,7 +174,7 @@ def _undone(cluster: Snapshot, program: Program, item: Object) -> Iterator[Findi
         yield Finding("problem", f"{text} {remedy}", use_again(program))
 
 
-def _without_claim(cluster: Snapshot, pod: Object, entry: Object) -> Iterator[Finding]:
+def _without_claim(cluster: Snapshot, pod: Pod, entry: Object) -> Iterator[Finding]:
     """Yield a finding for an entry of a pod's resourceClaims whose ResourceClaim does not exist.
 
     Without the claim, only names show whether the pod waits for this driver. So the entry is
@@ -180,6 +182,7 @@ def _without_claim(cluster: Snapshot, pod: Object, entry: Object) -> Iterator[Fi
     resembles the name of a claim or template for this driver.
     """
     namespace = pod["metadata"]["namespace"]
+    known: Mapping[str, Claim | Template]
     if "resourceClaimTemplateName" in entry:
         kind = "ResourceClaimTemplate"
         known = cluster.templates
@@ -290,7 +293,7 @@ def _reader(cluster: Snapshot, program: Program) -> Iterator[Finding]:
 
 
 def _sidecar(
-    program: Program, pod: Object, likely: Sequence[str], status: Status
+    program: Program, pod: Pod, likely: Sequence[str], status: Status
 ) -> Iterator[Finding]:
     """Yield a finding if the claim seems to have gone to a sidecar instead of the main container.
 
@@ -337,7 +340,7 @@ def _device_files(cluster: Snapshot, program: Program) -> Iterator[Finding]:
 
 
 def how_to_remove(
-    program: Program, pod: Object, claim: PodClaim, found: Sequence[Collision]
+    program: Program, pod: Pod, claim: PodClaim, found: Sequence[Collision]
 ) -> tuple[str, str]:
     """Return advice and a command for removing the volume mounts that hide a claim's files.
 

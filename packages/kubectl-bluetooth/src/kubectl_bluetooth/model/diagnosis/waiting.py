@@ -16,10 +16,12 @@ from ..forecast import placement
 from ..forecast.forecast import Forecast, forecast
 from ..forecast.matching import can_get, matching
 from ..forecast.shortage import shortage
-from ..objects import Condition, Object, address_of
+from ..kinds.pods import Pod
+from ..objects import address_of
 from ..programs import PodClaim, Program
-from ..snapshot import Snapshot, describe_command, options, requests
+from ..snapshot import Snapshot, options, requests
 from ..volumes import volume_loss
+from .containers import STARTING, describe_command
 
 PATIENCE = 60.0  # seconds
 _LONGEST_MESSAGE = 400  # characters
@@ -27,10 +29,9 @@ _LONGEST_MESSAGE = 400  # characters
 _OF_KUBELET = re.compile(r"^.*NodePrepareResources failed for ResourceClaim \S+: ")
 # The scheduler adds that evicting other pods would not help.
 _PREEMPTION = re.compile(r"\s*(still not schedulable|no new claims to deallocate|preemption:).*")
-_STARTING = {None, "ContainerCreating", "PodInitializing"}
 
 
-def without_claim(cluster: Snapshot, pod: Object) -> Finding:
+def without_claim(cluster: Snapshot, pod: Pod) -> Finding:
     """Return a finding for a pod whose claim has not been generated from its template yet."""
     refusal = _last_warning(cluster, pod, "FailedResourceClaimCreation")
     if not refusal:
@@ -43,7 +44,7 @@ def without_claim(cluster: Snapshot, pod: Object) -> Finding:
         f"A quota forbids its claim ({refusal[refusal.index('exceeded quota') :]}). A claim for up"
         " to four controllers counts as four, so ask for fewer, or raise the quota."
     )
-    return Finding("problem", text, f"kubectl describe quota -n {pod['metadata']['namespace']}")
+    return Finding("problem", text, f"kubectl describe quota -n {pod.namespace}")
 
 
 def without_controllers(
@@ -88,9 +89,9 @@ def _cause(cluster: Snapshot, program: Program, claim: PodClaim) -> Finding | No
     return Finding("problem", text, " && ".join(stops))
 
 
-def unscheduled(cluster: Snapshot, program: Program, pod: Object, claim: PodClaim) -> Finding:
+def unscheduled(cluster: Snapshot, program: Program, pod: Pod, claim: PodClaim) -> Finding:
     """Return a finding that explains why the scheduler has not placed a pod and its claim."""
-    if bypass := placement.bypass(cluster, program, pod["spec"]):
+    if bypass := placement.bypass(cluster, program, pod.spec):
         return bypass
     if not claim.is_allocated and (cause := _cause(cluster, program, claim)):
         return without_controllers(cluster, program, claim, cause)
@@ -98,9 +99,9 @@ def unscheduled(cluster: Snapshot, program: Program, pod: Object, claim: PodClai
     controllers = claim.held or [found for option in wanted for found in matching(cluster, option)]
     nodes = sorted({controller.node for controller in controllers})
     text = "Its pod is Pending."
-    if obstacle := placement.obstacle_on_all(cluster, pod["spec"], nodes):
+    if obstacle := placement.obstacle_on_all(cluster, pod.spec, nodes):
         return replace(obstacle, text=f"{text} {obstacle.text}")
-    message = _PREEMPTION.sub("", Condition.of(pod, "PodScheduled").message)
+    message = _PREEMPTION.sub("", pod.condition("PodScheduled").message)
     if not message:
         return Finding(_status(cluster, pod), text, describe_command(pod))
     # The scheduler names this reason for a node that suits the pod, but has no controllers.
@@ -109,27 +110,27 @@ def unscheduled(cluster: Snapshot, program: Program, pod: Object, claim: PodClai
     return Finding("problem", f"{text} The scheduler says: {message}", describe_command(pod))
 
 
-def refused(cluster: Snapshot, pod: Object, claim: PodClaim) -> Finding | None:
+def refused(cluster: Snapshot, pod: Pod, claim: PodClaim) -> Finding | None:
     """Return a problem if the operator has refused to prepare the claim of a starting pod."""
     # After any later event, such as the pull of an image, the refusal is over.
-    last: Object = next(iter(cluster.events_of(pod)), {})
-    if last.get("reason") != "FailedPrepareDynamicResources" or not _is_being_created(pod):
+    last = next(iter(cluster.events_of(pod)), None)
+    if last is None or last.reason != "FailedPrepareDynamicResources" or not _is_being_created(pod):
         return None
-    text = _OF_KUBELET.sub("", last.get("message", ""))
+    text = _OF_KUBELET.sub("", last.message)
     for controller in claim.held:
         text = text.replace(f"Controller {address_of(controller.name)}", str(controller))
     return Finding("problem", f"Its pod cannot start. {text}", "kubectl bluetooth list")
 
 
-def stuck(cluster: Snapshot, pod: Object) -> Finding | None:
+def stuck(cluster: Snapshot, pod: Pod) -> Finding | None:
     """Return a finding if the kubelet has not created a pod's containers for a while."""
     if not _is_being_created(pod):
         return None
-    for container in pod["status"].get("initContainerStatuses", ()):
-        if "running" in container.get("state", {}) and not container.get("ready"):
-            text = f"Its init container {container['name']} is still running."
+    for container in pod.init_statuses:
+        if container.state.phase == "running" and not container.is_ready:
+            text = f"Its init container {container.name} is still running."
             return Finding("warning", text, describe_command(pod))
-    if [event.get("reason") for event in cluster.events_of(pod)[:1]] == ["Pulling"]:
+    if [event.reason for event in cluster.events_of(pod)[:1]] == ["Pulling"]:
         return Finding("warning", "Its pod is pulling its image.", describe_command(pod))
     if _status(cluster, pod) != "problem":
         return None
@@ -138,35 +139,28 @@ def stuck(cluster: Snapshot, pod: Object) -> Finding | None:
     return Finding("problem", text, describe_command(pod))
 
 
-def _is_being_created(pod: Object) -> bool:
+def _is_being_created(pod: Pod) -> bool:
     """Return whether a pod is pending, and none of its containers has failed."""
-    status = pod.get("status", {})
-    containers = (*status.get("initContainerStatuses", ()), *status.get("containerStatuses", ()))
-    states = [container.get("state", {}) for container in containers]
-    reasons = {state.get("waiting", {}).get("reason") for state in states}
-    has_failed = any(state.get("terminated", {}).get("exitCode") for state in states)
-    return status.get("phase") == "Pending" and reasons <= _STARTING and not has_failed
+    states = [container.state for container in (*pod.init_statuses, *pod.statuses)]
+    is_starting = all(state.reason in STARTING for state in states if state.phase == "waiting")
+    has_failed = any(state.exit_code for state in states)
+    return pod.phase == "Pending" and is_starting and not has_failed
 
 
-def _last_warning(cluster: Snapshot, pod: Object, reason: str = "") -> str:
+def _last_warning(cluster: Snapshot, pod: Pod, reason: str = "") -> str:
     """Return the message of a pod's last warning with this reason, or with any of the kubelet."""
     for event in cluster.events_of(pod):
-        is_of_kubelet = event.get("reason") not in (
-            "FailedScheduling",
-            "FailedResourceClaimCreation",
-        )
-        is_wanted = event.get("reason") == reason if reason else is_of_kubelet
-        if event.get("type") == "Warning" and is_wanted:
-            return str(event.get("message", ""))
+        is_of_kubelet = event.reason not in ("FailedScheduling", "FailedResourceClaimCreation")
+        is_wanted = event.reason == reason if reason else is_of_kubelet
+        if event.is_warning and is_wanted:
+            return event.message
     return ""
 
 
-def _status(cluster: Snapshot, pod: Object) -> Status:
+def _status(cluster: Snapshot, pod: Pod) -> Status:
     """Return "problem" if a pod has made no progress for `PATIENCE`, and otherwise "warning"."""
-    passed = (Condition.of(pod, step) for step in ("PodScheduled", "Initialized"))
+    passed = (pod.condition(step) for step in ("PodScheduled", "Initialized"))
     times = [condition.since for condition in passed if condition.status == "True"]
-    since = max(filter(None, times), default=pod["metadata"].get("creationTimestamp"))
-    is_late = (
-        since is not None and cluster.now - datetime.fromisoformat(since).timestamp() > PATIENCE
-    )
+    since = max(filter(None, times), default=pod.metadata.created)
+    is_late = since and cluster.now - datetime.fromisoformat(since).timestamp() > PATIENCE
     return "problem" if is_late else "warning"

@@ -6,6 +6,8 @@ import copy
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
+from ..kinds.claims import Devices
+from ..kinds.pods import ClaimEntry
 from ..objects import Object
 from ..ownership import not_reserved_for_others
 from ..programs import PodClaim, Program, our_claims
@@ -43,7 +45,7 @@ class Demand:
         claims = list(our_claims(cluster, pod))
         if instead is not None:
             claims = [claim for claim in claims if claim.name != OWN_CLAIM]
-            claims.append(PodClaim({"name": OWN_CLAIM}, instead))
+            claims.append(PodClaim(ClaimEntry(OWN_CLAIM), Devices.parse(instead)))
         claims = [_as_admitted(cluster, program.workload.namespace, claim) for claim in claims]
         first: list[Request] = []
         further: list[Request] = []
@@ -92,13 +94,13 @@ def _as_admitted(cluster: Snapshot, namespace: str, claim: PodClaim) -> PodClaim
     is_new = "resourceClaimName" not in claim.entry
     if not (matters and is_new) or cluster.has_reservation_policy is False:
         return claim
-    devices = copy.deepcopy(claim.devices)
+    devices = copy.deepcopy(claim.devices.raw)
     selector = {"cel": {"expression": not_reserved_for_others(namespace)}}
     for request in requests(devices):
         if may_be_ours(cluster, request):
             for option in options(request):
                 option["selectors"] = [*option.get("selectors", ()), selector]
-    return replace(claim, devices=devices)
+    return replace(claim, devices=Devices.parse(devices))
 
 
 def _of_standing_claim(cluster: Snapshot, workload: Workload, claim: PodClaim) -> list[Request]:

@@ -29,7 +29,7 @@ def possible_nodes(cluster: Snapshot, program: Program) -> list[str]:
 
 def hostname_of(cluster: Snapshot, node: str) -> str:
     """Return the value of a node's label kubernetes.io/hostname, or else the node's name."""
-    labels = cluster.nodes.get(node, {}).get("metadata", {}).get("labels", {})
+    labels = cluster.nodes[node].labels if node in cluster.nodes else {}
     return str(labels.get(HOSTNAME, node))
 
 
@@ -72,7 +72,7 @@ def obstacle(cluster: Snapshot, spec: Object, node: str) -> Finding | None:
     the label kubernetes.io/hostname counts. The kubelet sets it to the name of the node, unless a
     cloud provider names the node.
     """
-    known = cluster.nodes.get(node, {})
+    known: Object = cluster.nodes.get(node, {})
     labels = known["metadata"].get("labels", {}) if known else {HOSTNAME: node}
     for key, value in spec.get("nodeSelector", {}).items():
         if labels.get(key) != value and (known or key == HOSTNAME):

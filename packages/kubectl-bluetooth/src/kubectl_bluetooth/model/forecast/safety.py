@@ -86,7 +86,7 @@ def _cannot_scale_down(item: Object) -> bool:
     is_ordered = (
         item["kind"] == "StatefulSet" and item["spec"].get("podManagementPolicy") != "Parallel"
     )
-    return is_ordered and status.get("replicas", 0) - status.get("readyReplicas", 0) > 1
+    return bool(is_ordered and status.get("replicas", 0) - status.get("readyReplicas", 0) > 1)
 
 
 def _by_autoscaler(workload: Workload, autoscaler: Object) -> Iterator[Refusal]:

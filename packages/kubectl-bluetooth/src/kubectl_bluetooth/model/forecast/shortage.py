@@ -136,7 +136,7 @@ def _in_use(cluster: Snapshot, workload: Workload, controller: Controller) -> Fi
     pod = pods[0]["metadata"]
     if "deletionTimestamp" in pod:
         return Finding("warning", f"{controller} is in use until pod {pod['name']} has ended.")
-    spec = cluster.workloads.get(holder, {}).get("spec", {})
+    spec = cluster.workloads[holder]["spec"] if holder in cluster.workloads else {}
     is_deployment = holder.kind == "deployment"
     if holder == workload and is_deployment and spec.get("replicas") == 1 and is_rolling(spec):
         text = f"Its old pod has {controller}, and a rolling update waits for the new one."

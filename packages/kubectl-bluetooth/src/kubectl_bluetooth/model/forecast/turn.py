@@ -322,7 +322,7 @@ def revived(cluster: Snapshot, wait: Wait) -> list[Workload]:
     return [
         workload
         for workload in wait.stopped
-        if cluster.workloads.get(workload, {}).get("spec", {}).get("replicas")
+        if workload in cluster.workloads and cluster.workloads[workload].replicas
     ]
 
 

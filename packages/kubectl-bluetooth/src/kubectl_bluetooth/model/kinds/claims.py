@@ -1,0 +1,232 @@
+"""ResourceClaims, their templates, and DeviceClasses.
+
+An "option" is one alternative of a request: its field `exactly`, or one entry of `firstAvailable`.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import NamedTuple, Self
+
+from ..objects import GROUP, Object
+from ..workloads import LABEL, Workload
+from .metadata import Metadata, Resource, at
+from .scaffold import Scaffold
+from .taints import Toleration
+
+
+def _selectors(owner: Object) -> tuple[str, ...]:
+    return tuple(at(selector, "cel").get("expression", "") for selector in at(owner, "selectors"))
+
+
+def _words(value: object) -> tuple[str, ...]:
+    """Return the strings of a list. The API server does not validate opaque parameters."""
+    return tuple(word for word in value if isinstance(word, str)) if isinstance(value, list) else ()
+
+
+class Config(NamedTuple):
+    """One block of opaque parameters in a claim, an allocation or a DeviceClass."""
+
+    driver: str
+    # The requests to which the block applies. Empty for all requests.
+    requests: tuple[str, ...]
+    # This driver's parameters `discovery`, `inputs`, `order` and `hostUsers`. The last three are
+    # None if the block does not state them.
+    discovery: tuple[str, ...]
+    inputs: tuple[str, ...] | None
+    order: str | None
+    host_users: bool | None
+    # All parameters, as JSON.
+    parameters: Object
+
+    @classmethod
+    def parse(cls, block: Object) -> Config:
+        """Parse one entry of `config`."""
+        opaque = at(block, "opaque")
+        parameters = opaque.get("parameters")
+        if not isinstance(parameters, dict):
+            parameters = {}
+        return cls(
+            driver=opaque.get("driver", ""),
+            requests=tuple(at(block, "requests")),
+            discovery=_words(parameters.get("discovery")),
+            inputs=_words(parameters["inputs"]) if "inputs" in parameters else None,
+            order=parameters.get("order"),
+            host_users=parameters.get("hostUsers"),
+            parameters=parameters,
+        )
+
+    def applies_to(self, request: str) -> bool:
+        """Return whether the block applies to a request, or to one of its options."""
+        return not self.requests or request in (name.partition("/")[0] for name in self.requests)
+
+
+@dataclass(frozen=True)
+class RequestOption(Scaffold):
+    """One alternative of a request for devices."""
+
+    device_class: str
+    # The CEL expressions, without the selectors of the DeviceClass.
+    selectors: tuple[str, ...]
+    # The number of devices, or None for `allocationMode: All`.
+    count: int | None
+    tolerations: tuple[Toleration, ...]
+    has_admin_access: bool
+    asks_for_capacity: bool
+    raw: Object = field(repr=False, compare=False)
+
+    @classmethod
+    def parse(cls, option: Object) -> Self:
+        """Parse `exactly`, or one entry of `firstAvailable`."""
+        return cls(
+            device_class=option.get("deviceClassName", ""),
+            selectors=_selectors(option),
+            count=None if option.get("allocationMode") == "All" else option.get("count", 1),
+            tolerations=tuple(map(Toleration.parse, at(option, "tolerations"))),
+            has_admin_access=bool(option.get("adminAccess")),
+            asks_for_capacity=bool(option.get("capacity")),
+            raw=option,
+        )
+
+
+@dataclass(frozen=True)
+class DeviceRequest(Scaffold):
+    """One request of a claim."""
+
+    name: str
+    # The alternatives, in the order in which the scheduler tries them.
+    options: tuple[RequestOption, ...]
+    raw: Object = field(repr=False, compare=False)
+
+    @classmethod
+    def parse(cls, request: Object) -> Self:
+        """Parse one entry of `requests`."""
+        options = [request["exactly"]] if "exactly" in request else at(request, "firstAvailable")
+        return cls(request.get("name", ""), tuple(map(RequestOption.parse, options)), request)
+
+
+@dataclass(frozen=True)
+class Devices(Scaffold):
+    """The field `devices` in the spec of a claim, which says what the claim asks for."""
+
+    requests: tuple[DeviceRequest, ...] = ()
+    config: tuple[Config, ...] = ()
+    has_constraints: bool = False
+    raw: Object = field(default_factory=dict, repr=False, compare=False)
+
+    @classmethod
+    def parse(cls, devices: Object) -> Self:
+        """Parse the field `devices`."""
+        return cls(
+            requests=tuple(map(DeviceRequest.parse, at(devices, "requests"))),
+            config=tuple(map(Config.parse, at(devices, "config"))),
+            has_constraints=bool(devices.get("constraints")),
+            raw=devices,
+        )
+
+    @property
+    def options(self) -> list[RequestOption]:
+        """The alternatives of all requests."""
+        return [option for request in self.requests for option in request.options]
+
+
+class Result(NamedTuple):
+    """A device that the scheduler has allocated to a claim."""
+
+    device: str
+    # The name of the request, or request/option.
+    request: str
+    has_admin_access: bool
+    has_tolerations: bool
+
+    @classmethod
+    def parse(cls, result: Object) -> Result:
+        """Parse one entry of an allocation's `results`."""
+        return cls(
+            device=result["device"],
+            request=result.get("request", ""),
+            has_admin_access=bool(result.get("adminAccess")),
+            has_tolerations=bool(result.get("tolerations")),
+        )
+
+
+class Consumer(NamedTuple):
+    """One entry of a claim's `reservedFor`."""
+
+    name: str
+    is_pod: bool
+
+
+@dataclass(frozen=True)
+class Claim(Resource, Scaffold):
+    """A ResourceClaim."""
+
+    metadata: Metadata
+    devices: Devices
+    # Whether it has an allocation, with the devices of any driver.
+    is_allocated: bool
+    # The allocated devices of this driver.
+    results: tuple[Result, ...]
+    # The parameters in the allocation, which include the parameters of the DeviceClasses.
+    allocated_config: tuple[Config, ...]
+    reserved_for: tuple[Consumer, ...]
+    raw: Object = field(repr=False, compare=False)
+
+    @classmethod
+    def parse(cls, item: Object) -> Self:
+        """Parse a ResourceClaim."""
+        status = at(item, "status")
+        allocated = at(status, "allocation", "devices")
+        ours = (result for result in at(allocated, "results") if result["driver"] == GROUP)
+        return cls(
+            metadata=Metadata.parse(item),
+            devices=Devices.parse(at(item, "spec", "devices")),
+            is_allocated="allocation" in status,
+            results=tuple(map(Result.parse, ours)),
+            allocated_config=tuple(map(Config.parse, at(allocated, "config"))),
+            reserved_for=tuple(
+                Consumer(user["name"], user.get("resource") == "pods")
+                for user in at(status, "reservedFor")
+            ),
+            raw=item,
+        )
+
+
+@dataclass(frozen=True)
+class Template(Resource, Scaffold):
+    """A ResourceClaimTemplate."""
+
+    metadata: Metadata
+    devices: Devices
+    raw: Object = field(repr=False, compare=False)
+
+    @classmethod
+    def parse(cls, item: Object) -> Self:
+        """Parse a ResourceClaimTemplate."""
+        return cls(Metadata.parse(item), Devices.parse(at(item, "spec", "spec", "devices")), item)
+
+    @property
+    def workload(self) -> Workload:
+        """The workload of a template that `kubectl bluetooth use` has created.
+
+        The name of such a template is the name of the workload, followed by a hash.
+        """
+        kind = self.labels.get(LABEL, "").partition(".")[0]
+        return Workload(self.namespace, kind, self.name.rpartition("-")[0])
+
+
+@dataclass(frozen=True)
+class DeviceClass(Resource, Scaffold):
+    """A DeviceClass."""
+
+    metadata: Metadata
+    # The CEL expressions.
+    selectors: tuple[str, ...]
+    config: tuple[Config, ...]
+    raw: Object = field(repr=False, compare=False)
+
+    @classmethod
+    def parse(cls, item: Object) -> Self:
+        """Parse a DeviceClass."""
+        config = tuple(map(Config.parse, at(item, "spec", "config")))
+        return cls(Metadata.parse(item), _selectors(at(item, "spec")), config, item)

@@ -93,12 +93,18 @@ def pair(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
             terminal.say("The device is paired.")
         write(kubectl.get(REQUESTS, name), options.output)
         return OK
+    return _after_pairing(kubectl, terminal, options, request.peripheral)
+
+
+def _after_pairing(kubectl: Kubectl, terminal: Terminal, options: Options, device: str) -> int:
+    """Ask for a name for a new Peripheral, and say how a pod gets it. Return the exit status."""
+    # These imports would delay the first output.
     from ...cluster.claim_output import print_yaml
     from ...model.claims import printed_claim, single_claim, speakers
     from ...model.claims.selection import Selection
     from . import next_step
 
-    paired = find(kubectl, request.peripheral)
+    paired = find(kubectl, device)
     # With --device or --name, a script may be running on this terminal.
     may_ask = terminal.interactive and not (options.device or options.pattern)
     if may_ask and not paired.alias:

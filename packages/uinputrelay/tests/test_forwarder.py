@@ -186,6 +186,26 @@ def test_stopping_releases_everything_in_one_frame(ends: Ends) -> None:
     assert mirror.written() == [(1, 30, 0), (1, 48, 0), (3, 0, 5), SYN]
 
 
+@pytest.mark.parametrize(
+    ("of_device", "of_mirror", "written"),
+    [
+        pytest.param({0: 0, 1: 0}, {0: 5, 1: 5}, [], id="no report yet"),
+        pytest.param({0: 0, 1: 0}, {0: 9, 1: 5}, [(3, 0, 5), SYN], id="nor after a relay's crash"),
+        pytest.param({0: 0, 1: 5}, {0: 5, 1: 5}, [(3, 0, 0), SYN], id="held to the left"),
+        pytest.param({0: 0, 1: 0}, {0: 0, 1: 0}, [], id="events have led into the corner"),
+    ],
+)
+def test_the_axes_rest_until_the_device_has_reported_them(ends, of_device, of_mirror, written):
+    forwarder, device, mirror = ends
+    forwarder.stop()
+    mirror.written()
+    forwarder.rests = {0: 5, 1: 5}
+    device.current = State(axes=of_device)
+    mirror.current = State(axes=of_mirror)
+    forwarder.start(device, None)
+    assert mirror.written() == written
+
+
 def test_a_dead_zone_applies_to_the_present_position_to_events_and_to_the_rest(ends: Ends) -> None:
     forwarder, device, mirror = ends
     device.current = mirror.current = State(axes={0: 5})

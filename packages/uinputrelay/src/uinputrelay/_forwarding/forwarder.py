@@ -27,7 +27,14 @@ from typing import Protocol
 from inputid import codes
 
 from .._kernel import ioctls
-from .._kernel.state import REPORT, State, at_rest, difference, select_types
+from .._kernel.state import (
+    REPORT,
+    State,
+    at_rest,
+    difference,
+    select_types,
+    without_unreported_axes,
+)
 from .._mirrors.uinput import Mirror
 from .deadzones import DeadZones
 from .presses import Presses
@@ -310,6 +317,7 @@ class Forwarder:
                 break
         current = self.state()
         idle = at_rest(current, self.rests)
+        target = without_unreported_axes(target, current, self.rests)
         target = self._centred(select_types(target, idle, self._types))
         self._emit(current, target)
         if self.presses is not None and not self.held:

@@ -53,6 +53,18 @@ def at_rest(current: State, rests: Mapping[int, int]) -> State:
     )
 
 
+def without_unreported_axes(device: State, mirror: State, rests: Mapping[int, int]) -> State:
+    """Return the state of a device, with its axes at ``rests`` if it has not reported them yet.
+
+    The kernel has 0 for each axis until the first report, which an Xbox gamepad sends only when it
+    is touched. For its sticks, 0 is the top left corner. If the mirror has 0 everywhere too, then
+    events have brought it there, as those of a gamepad whose only two axes are its direction pad.
+    """
+    if any(device.axes.values()) or not any(mirror.axes.values()):
+        return device
+    return replace(device, axes={code: rests.get(code, 0) for code in device.axes})
+
+
 def select_types(target: State, idle: State, types: frozenset[int] | None) -> State:
     """Return a state that equals ``target`` for the event ``types``, and ``idle`` for the others.
 

@@ -1019,7 +1019,8 @@ spec:
                 type: integer
               pods:
                 description: The pods that use the claims in status.claims, each as
-                  namespace/name.
+                  namespace/name. A pod that has ended is listed until its claim has
+                  released the device.
                 items:
                   maxLength: 317
                   type: string

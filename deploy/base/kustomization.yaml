@@ -6,6 +6,7 @@ resources:
   - evictions.yaml
   - warnings.yaml
   - mounts.yaml
+  - successors.yaml
   - rbac.yaml
   - operator.yaml
   - relay.yaml

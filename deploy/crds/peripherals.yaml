@@ -315,7 +315,8 @@ spec:
                 pods:
                   type: array
                   description: >-
-                    The pods that use the claims in status.claims, each as namespace/name.
+                    The pods that use the claims in status.claims, each as namespace/name. A pod that has ended
+                    is listed until its claim has released the device.
                   maxItems: 256
                   x-kubernetes-list-type: set
                   items:

@@ -669,6 +669,51 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: successors.bluetooth.liken.sh
+spec:
+  failurePolicy: Ignore
+  matchConditions:
+  - expression: object.?status.?allocation.hasValue() && !oldObject.?status.?allocation.hasValue()
+    name: is-being-allocated
+  - expression: object.?status.?allocation.?devices.?results.orValue([]).all(result,
+      result.device != params.metadata.name)
+    name: gets-other-controllers
+  - expression: dyn(object.metadata).managedFields.all(entry, timestamp(entry.time)
+      < timestamp(dyn(object.metadata).creationTimestamp) + duration('60s'))
+    name: has-waited-less-than-a-minute
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector:
+      matchLabels:
+        bluetooth.liken.sh/single-replica: "true"
+    resourceRules:
+    - apiGroups:
+      - resource.k8s.io
+      apiVersions:
+      - v1
+      operations:
+      - UPDATE
+      resources:
+      - resourceclaims/status
+      scope: '*'
+  paramKind:
+    apiVersion: bluetooth.liken.sh/v1alpha1
+    kind: Peripheral
+  validations:
+  - expression: '!params.?status.?pods.orValue([]).exists(other, other != variables.pod
+      && size(other) == size(variables.pod) && other.startsWith(variables.prefix))'
+    message: the previous pod still has its controllers, so this pod waits for them,
+      for about a minute at most
+  variables:
+  - expression: request.namespace + '/' + dyn(object.metadata).ownerReferences[0].name
+    name: pod
+  - expression: variables.pod.substring(0, size(variables.pod) - 5)
+    name: prefix
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: template-mounts.bluetooth.liken.sh
 spec:
   failurePolicy: Ignore
@@ -888,6 +933,18 @@ spec:
   policyName: spelling.bluetooth.liken.sh
   validationActions:
   - Warn
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: successors.bluetooth.liken.sh
+spec:
+  paramRef:
+    parameterNotFoundAction: Allow
+    selector: {}
+  policyName: successors.bluetooth.liken.sh
+  validationActions:
+  - Deny
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

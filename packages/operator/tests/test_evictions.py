@@ -108,6 +108,24 @@ async def test_the_claims_of_other_drivers_and_nodes_are_left_alone(story, other
     assert (state(s), s.server.stored["ResourceClaim", REF.name]) == ((ASLEEP, False), before)
 
 
+async def test_a_pod_that_has_ended_is_listed_until_its_claim_has_released_the_device(story):
+    s = await story()
+    allocate(s, FOR_EVER)
+    await asyncio.sleep(10)
+    assert "pods" not in s.fleet.status("Peripheral", s.name)
+    await s.home.kubelet.prepare(REF)
+    await asyncio.sleep(10)
+
+    await s.home.kubelet.unprepare(REF)
+    await asyncio.sleep(10)
+    status = s.fleet.status("Peripheral", s.name)
+    assert (status.get("claims"), status["pods"]) == (None, ["games/player"])
+
+    s.server.delete(RESOURCECLAIMS, REF.name)
+    await asyncio.sleep(10)
+    assert "pods" not in s.fleet.status("Peripheral", s.name)
+
+
 async def test_a_mark_that_cannot_be_written_does_not_delay_the_taint(story, monkeypatch):
     s = await story()
     allocate(s, FOR_EVER)

@@ -210,7 +210,7 @@ def _base_status(world: World, peripheral: Peripheral, controller: Controller) -
         input_kind=input_kind_of(world, controller.address),
         types_letters=types_letters(world, controller) or None,
         claims=claims,
-        pods=_pods(world, claims, known),
+        pods=_pods(world, peripheral, claims),
         player=player_of(world, controller.address),
         possible_players=tuple(sorted(seats_by_player(world, controller.address))),
         last_connected_at=last_connected_at(world, controller),
@@ -220,15 +220,23 @@ def _base_status(world: World, peripheral: Peripheral, controller: Controller) -
     )
 
 
-def _pods(world: World, claims: tuple[str, ...], known: PeripheralStatus) -> tuple[str, ...]:
-    """Return the pods that use these claims, for `status.pods`.
+def _pods(world: World, peripheral: Peripheral, claims: tuple[str, ...]) -> tuple[str, ...]:
+    """Return the pods that use these prepared claims, for `status.pods`.
 
-    While the allocated claims are not known, the pods in the current status are kept, unless the
-    claims have changed.
+    A pod that has ended stays listed until its claim has released the device, because
+    deploy/base/successors.yaml lets the pod's successor wait for that moment. While the allocated
+    claims are not known, the pods in the current status are kept, unless the claims have changed.
     """
+    known = peripheral.status
     if world.allocated is None:
         return known.pods if claims == known.claims else ()
-    pods = {pod for claim in world.allocated if str(claim.ref) in claims for pod in claim.pods}
+    pods = {
+        pod
+        for claim in world.allocated
+        if any(allocation.device == peripheral.metadata.name for allocation in claim.allocations)
+        for pod in claim.pods
+        if str(claim.ref) in claims or pod in known.pods
+    }
     return tuple(sorted(pods)[:MAX_PODS])
 
 

@@ -79,7 +79,10 @@ def goal_for(
     spec = item["spec"]["template"]["spec"]
     selection = options.selection
     host_users = spec.get("hostUsers") is not False
-    wanted = template(program.workload, selection, controllers, host_users=host_users)
+    replicas = program.replicas_when_started
+    wanted = template(
+        program.workload, selection, controllers, host_users=host_users, replicas=replicas
+    )
     if selection.hidraw:
         hidraw_option.refuse_without_effect(wanted, selection.preset)
     if selection.end_after:

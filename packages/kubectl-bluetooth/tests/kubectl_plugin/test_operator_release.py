@@ -14,7 +14,7 @@ from .household import GAME, household, stopped
 
 
 def operator(image, container="operator"):
-    return {"spec": {"containers": [{"name": container, "image": image}]}}
+    return Pod.parse({"spec": {"containers": [{"name": container, "image": image}]}})
 
 
 @pytest.mark.parametrize(
@@ -57,7 +57,7 @@ def test_use_says_it_below_its_plan():
     (container,) = program.item["spec"]["template"]["spec"]["containers"]
     goal = command._Goal(program.item, program.templates[0], container, False, (), {}, ())
     pod = operator("bluetooth-operator:0.4.0")
-    cluster = replace(cluster, pods={"bluetooth-system/operator": Pod.parse(pod)})
+    cluster = replace(cluster, pods={"bluetooth-system/operator": pod})
     assert too_old([pod]) in command._notes(cluster, program, goal)
 
 

@@ -6,6 +6,8 @@ from kubectl_bluetooth.model.claims.selection import Selection
 from kubectl_bluetooth.model.claims.template import template
 from kubectl_bluetooth.model.diagnosis import privilege
 from kubectl_bluetooth.model.diagnosis.privilege import HIDAPI
+from kubectl_bluetooth.model.kinds.claims import Devices
+from kubectl_bluetooth.model.kinds.pods import PodSpec
 from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
 from kubectl_bluetooth.model.programs import Program
 from kubectl_bluetooth.model.snapshot import devices_of
@@ -57,14 +59,14 @@ WARNINGS = {
 
 @pytest.mark.parametrize(("item", "devices", "expected"), WARNINGS.values(), ids=WARNINGS)
 def test_doctor_says_what_can_break(item, devices, expected):
-    spec = item["spec"]["template"]["spec"]
+    spec = PodSpec.parse(item["spec"]["template"]["spec"])
     place = (
         cluster_with(PAD, TV),
         Program(GAME, WorkloadObject.parse(item)),
         spec,
-        spec["containers"][0],
+        spec.containers[0],
     )
-    found = list(privilege.warnings(*place, devices))
+    found = list(privilege.warnings(*place, Devices.parse(devices)))
     assert len(found) == len(expected)
     for finding, words in zip(found, expected, strict=True):
         assert words in finding.text

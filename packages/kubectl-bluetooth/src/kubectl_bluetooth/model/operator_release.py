@@ -10,12 +10,12 @@ import re
 from collections.abc import Iterable, Iterator
 
 from .. import __version__
-from .objects import Object
+from .kinds.pods import Pod
 
 _IMAGE = re.compile(r"(?:.*/)?bluetooth-operator:(\d{1,9})\.(\d{1,9})\.\d+(?:[-@].*)?")
 
 
-def too_old(pods: Iterable[Object], plugin: str = __version__) -> str:
+def too_old(pods: Iterable[Pod], plugin: str = __version__) -> str:
     """Return a sentence if one of the pods is an operator from before the previous release.
 
     `plugin` is the version of the plugin. The result is empty if no pod shows such an operator.
@@ -29,12 +29,12 @@ def too_old(pods: Iterable[Object], plugin: str = __version__) -> str:
     )
 
 
-def _releases(pods: Iterable[Object]) -> Iterator[tuple[int, int]]:
+def _releases(pods: Iterable[Pod]) -> Iterator[tuple[int, int]]:
     """Yield the major and minor number in the image tag of each operator among the pods."""
     for pod in pods:
-        for container in pod["spec"].get("containers", ()):
-            found = _IMAGE.fullmatch(container.get("image", ""))
-            if found and container["name"] == "operator":
+        for container in pod.spec.containers:
+            found = _IMAGE.fullmatch(container.image)
+            if found and container.name == "operator":
                 yield int(found[1]), int(found[2])
 
 

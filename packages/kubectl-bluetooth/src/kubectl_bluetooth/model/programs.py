@@ -6,7 +6,6 @@ ResourceClaimTemplates that `kubectl bluetooth use` has created for it.
 
 from __future__ import annotations
 
-import json
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
@@ -279,14 +278,10 @@ def class_specs(cluster: Snapshot, devices: Object) -> list[Object]:
     return [found.raw["spec"] for found in cluster.classes_of(Devices.parse(devices))]
 
 
-def has_discovery(cluster: Snapshot, devices: Object, word: str) -> bool:
-    """Return whether the parameter `discovery` of a claim or of its DeviceClasses lists a word.
-
-    `devices` is the `devices` field of the claim.
-    """
-    owners = (devices, *class_specs(cluster, devices))
-    blocks = (block.get("opaque", {}) for owner in owners for block in owner.get("config", ()))
-    return any(word in json.dumps(block.get("parameters", {}).get("discovery")) for block in blocks)
+def has_discovery(cluster: Snapshot, devices: Devices, word: str) -> bool:
+    """Return whether the parameter `discovery` of a claim or of its DeviceClasses lists a word."""
+    of_classes = (block for found in cluster.classes_of(devices) for block in found.config)
+    return any(word in block.discovery for block in (*devices.config, *of_classes))
 
 
 def is_for_media_bus(cluster: Snapshot, claim: PodClaim) -> bool:

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from .kinds.pods import Container
+from .kinds.workloads import WorkloadObject
 from .objects import GROUP, Object
-from .pod_containers import containers_of
-from .snapshot import annotations_of
 
 
 class Variable(NamedTuple):
@@ -31,22 +31,21 @@ class Variable(NamedTuple):
         """The entry of a strategic merge patch that removes the variable."""
         return {"name": self.name, "$patch": "delete"}
 
-    def entry_in(self, container: Object) -> Object | None:
-        """Return the entry with this name in the `env` of a container, or None."""
-        entries = container.get("env", ())
-        return next((entry for entry in entries if entry["name"] == self.name), None)
+    def is_set_in(self, container: Container) -> bool:
+        """Return whether a container sets the variable to the value that `use` gives it."""
+        return container.env.get(self.name) == self.value
 
-    def container_in(self, item: Object | None) -> str:
+    def container_in(self, item: WorkloadObject | None) -> str:
         """Return the container of a workload in which `use` has set the variable; empty if none.
 
         A variable whose value somebody has changed since then belongs to that user.
         """
         if item is None:
             return ""
-        name = annotations_of(item).get(self.annotation, "")
+        name = item.annotations.get(self.annotation, "")
         is_unchanged = any(
-            container["name"] == name and self.entry_in(container) == self.entry
-            for container in containers_of(item)
+            container.name == name and self.is_set_in(container)
+            for container in item.template.spec.running_containers
         )
         return name if is_unchanged else ""
 

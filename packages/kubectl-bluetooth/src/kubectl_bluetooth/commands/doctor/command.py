@@ -15,6 +15,7 @@ from ...cluster import read_cluster
 from ...cluster.kubectl import Kubectl, KubectlError, Object
 from ...cluster.taints import has_taints
 from ...model.finding import Finding, Unchecked
+from ...model.kinds.pods import Pod
 from ...model.objects import PERIPHERALS, Peripheral
 from ...model.operator_release import too_old
 from ...problem import OK, UNFINISHED
@@ -43,7 +44,7 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str, *, shows_all: bool
     # checks would report the same error.
     findings = list(kubernetes(kubectl.run("version", "--output=json")))
     pods = running_operators(kubectl)
-    if about_release := too_old(pods or ()):
+    if about_release := too_old(map(Pod.parse, pods or ())):
         findings.append(Finding("warning", about_release))
     served = None if pods is None else {pod["spec"]["nodeName"] for pod in pods}
     left, about_keys = find_keys_elsewhere(kubectl.without_namespace())

@@ -72,9 +72,7 @@ def without_claim(cluster: Snapshot) -> Iterator[Finding]:
     for program in programs(cluster):
         if program.templates or any(any(our_claims(cluster, pod)) for pod in program.all_pods):
             continue
-        nodes = {
-            pod["spec"].get("nodeName") for pod in program.pods if reads_input_of_node(pod["spec"])
-        }
+        nodes = {pod.spec.node_name for pod in program.pods if reads_input_of_node(pod.spec)}
         if missed := [known for known in unused if known.node in nodes]:
             text = (
                 f"It mounts the node's /dev/input, but gets no input from"

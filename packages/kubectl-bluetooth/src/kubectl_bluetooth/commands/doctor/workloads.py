@@ -20,13 +20,12 @@ from ...model.ownership import reservation_command
 from ...model.programs import (
     Program,
     allocated_to,
-    containers_with,
     has_discovery,
     is_for_media_bus,
     our_claims,
     programs,
 )
-from ...model.snapshot import Snapshot, devices_of, results
+from ...model.snapshot import Snapshot, results
 from .devices import without_claim
 
 _EVICTED = "Such a claim has no tolerations, so its pod is deleted when the controller sleeps."
@@ -86,10 +85,8 @@ def _warnings(cluster: Snapshot, program: Program) -> Iterator[Finding]:
                 advice, command = how_to_remove(program, pod, claim, found)
                 yield Finding("warning", f"{found[0]} {advice}", command)
         for claim in (claim for claim in claims if not is_for_media_bus(cluster, claim)):
-            for container in containers_with(pod, claim.name):
-                yield from privilege.warnings(
-                    cluster, program, pod["spec"], container, claim.devices
-                )
+            for container in pod.spec.containers_with(claim.name):
+                yield from privilege.warnings(cluster, program, pod.spec, container, claim.devices)
     yield from _without_joydev(cluster, program)
     yield from _about_rivals(cluster, program)
     for step in missing_reservations(cluster, program):
@@ -145,7 +142,7 @@ def _without_joydev(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     """
     if not program.templates or Selection.of(program.templates[0]).is_reader:
         return
-    if has_discovery(cluster, devices_of(program.templates[0]), "joydev"):
+    if has_discovery(cluster, program.templates[0].devices, "joydev"):
         return
     for controller in allocated_to(cluster, program):
         if controller.attributes.get("inputKind") == "gamepad":

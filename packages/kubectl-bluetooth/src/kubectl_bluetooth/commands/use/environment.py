@@ -6,6 +6,8 @@ import copy
 from collections.abc import Iterator, Mapping
 
 from ...cluster.kubectl import Kubectl, KubectlError, Object
+from ...model.kinds.pods import Container
+from ...model.kinds.workloads import WorkloadObject
 from ...model.pod_containers import containers_of, in_their_lists
 from ...model.snapshot import annotations_of
 from ...model.variables import PROTON, SDL, Variable
@@ -23,8 +25,8 @@ def is_set_by_user(kubectl: Kubectl, item: Object, container: Object, variable: 
 
     A value from a ConfigMap in `envFrom` counts too, because an entry in `env` would override it.
     """
-    if variable.entry_in(container) is not None:
-        return bool(variable.container_in(item) != container["name"])
+    if variable.name in Container.parse(container).env:
+        return bool(variable.container_in(WorkloadObject.parse(item)) != container["name"])
     return variable.name in _names_from_config_maps(kubectl, container)
 
 
@@ -51,7 +53,7 @@ def patch(item: Object, wanted: Wanted) -> Object:
 
 
 def _patch(item: Object, variable: Variable, container: str) -> Object:
-    present = variable.container_in(item)
+    present = variable.container_in(WorkloadObject.parse(item))
     result: Object = {}
     if annotations_of(item).get(variable.annotation, "") != container:
         result["metadata"] = {"annotations": {variable.annotation: container or None}}
@@ -71,7 +73,7 @@ def applied(item: Object, wanted: Wanted) -> Object:
         marks = annotations_of(result) | {variable.annotation: container}
         result["metadata"]["annotations"] = marks
         for found in containers_of(result):
-            if found["name"] == variable.container_in(item):
+            if found["name"] == variable.container_in(WorkloadObject.parse(item)):
                 found["env"].remove(variable.entry)
             if found["name"] == container:
                 found.setdefault("env", []).append(variable.entry)
@@ -81,7 +83,7 @@ def applied(item: Object, wanted: Wanted) -> Object:
 def phrases(item: Object, wanted: Wanted) -> Iterator[str]:
     """Yield a phrase for each variable that `patch` sets or removes with these arguments."""
     for variable in _VARIABLES:
-        if variable.container_in(item) == wanted.get(variable, ""):
+        if variable.container_in(WorkloadObject.parse(item)) == wanted.get(variable, ""):
             continue
         if variable in wanted:
             yield f"set {variable.name}={variable.value}"

@@ -11,17 +11,16 @@ from ...model.claims.template import has_preset_game, template
 from ...model.diagnosis import mount_collisions, privilege
 from ...model.diagnosis.mount_collisions import Collision
 from ...model.kinds.claims import Template
-from ...model.kinds.pods import ClaimEntry
+from ...model.kinds.pods import Container, PodSpec
 from ...model.managers import is_of_helm
 from ...model.objects import GROUP, Peripheral
 from ...model.pod_containers import running_containers
 from ...model.programs import (
     REVISION,
-    PodClaim,
     Program,
     revision_of,
 )
-from ...model.snapshot import Snapshot, devices_of, key_of
+from ...model.snapshot import Snapshot, key_of
 from ...model.variables import PROTON, SDL
 from ...model.workloads import (
     CONTAINER_ANNOTATION,
@@ -91,16 +90,18 @@ def goal_for(
     if selection.js0:
         fixed_paths.check_js0(wanted, container)
     wanted["metadata"]["annotations"] = _template_annotations(program, wanted, container, options)
-    with_udev = mount_collisions.has_udev_entries(
-        now, PodClaim(ClaimEntry(OWN_CLAIM), Template.parse(wanted).devices)
+    devices = Template.parse(wanted).devices
+    chosen = Container.parse(container)
+    with_udev = mount_collisions.has_udev_entries(now, devices)
+    collisions = mount_collisions.collisions(
+        PodSpec.parse(spec), chosen, OWN_CLAIM, with_udev=with_udev
     )
-    collisions = mount_collisions.collisions(spec, container, OWN_CLAIM, with_udev=with_udev)
     needs = {
-        SDL: privilege.needs_variable(now, devices_of(wanted), container),
+        SDL: privilege.needs_variable(now, devices, chosen),
         PROTON: has_preset_game(wanted),
     }
     # A printed patch repeats a variable that an earlier one has set, because it replaces that file.
-    repeated = [it for it in needs if options.output and it.entry_in(container) == it.entry]
+    repeated = [it for it in needs if options.output and it.is_set_in(chosen)]
     variables = {
         variable: container["name"]
         for variable, is_needed in needs.items()
@@ -128,9 +129,8 @@ def _template_annotations(
     is_same = last is not None and key_of(last) == key_of(wanted)
     marks = {REVISION: str(revision if is_same else revision + 1)}
     spec = program.model_pod["spec"]
-    has_mount = mount_collisions.mounts_input(spec, container) or mount_collisions.mounts_udev(
-        spec, container
-    )
+    place = program.model_pod.spec, Container.parse(container)
+    has_mount = mount_collisions.mounts_input(*place) or mount_collisions.mounts_udev(*place)
     is_stated = container["name"] in (options.container, program.stated_container)
     if is_stated or (has_mount and len(running_containers(spec)) > 1):
         marks[CONTAINER_ANNOTATION] = container["name"]

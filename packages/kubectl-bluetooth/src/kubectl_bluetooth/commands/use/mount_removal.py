@@ -16,6 +16,7 @@ from ...cluster.kubectl import Object
 from ...model.diagnosis import mount_collisions
 from ...model.diagnosis.input_reader import is_privileged
 from ...model.diagnosis.mount_collisions import Collision
+from ...model.kinds.pods import Mount, PodSpec, Volume
 from ...model.managers import source_of
 from ...model.objects import GROUP
 from ...model.pod_containers import containers_of, in_their_lists, running_containers
@@ -84,16 +85,20 @@ def removing(item: Object, removed: Sequence[Collision]) -> Object:
     }
     records = {(record.container, record.mount["mountPath"]): record for record in _recorded(item)}
     for collision in removed:
-        mount_index = mounts_of[collision.container].index(collision.mount)
-        volume_index = spec["volumes"].index(collision.volume)
+        mount_index = mounts_of[collision.container].index(collision.mount.raw)
+        volume_index = spec["volumes"].index(collision.volume.raw)
         record = _Removed(
-            collision.container, collision.mount, mount_index, collision.volume, volume_index
+            collision.container,
+            collision.mount.raw,
+            mount_index,
+            collision.volume.raw,
+            volume_index,
         )
         records[collision.container, collision.path] = record
     text = json.dumps([record._asdict() for record in records.values()])
     return {
         "metadata": {"annotations": {REMOVED: text}},
-        "spec": {"template": {"spec": mount_collisions.removal(spec, removed)}},
+        "spec": {"template": {"spec": mount_collisions.removal(PodSpec.parse(spec), removed)}},
     }
 
 
@@ -139,7 +144,7 @@ def notes_for_undo(item: Object, held: Sequence[Controller]) -> Iterator[str]:
     names = {
         record.container
         for record in _missing(item)
-        if mount_collisions.shows_input(record.mount, record.volume)
+        if mount_collisions.shows_input(Mount.parse(record.mount), Volume.parse(record.volume))
     }
     for container in containers_of(item):
         if container["name"] in names and not is_privileged(container):

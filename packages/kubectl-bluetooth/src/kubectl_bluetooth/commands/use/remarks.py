@@ -11,6 +11,7 @@ from ...model.diagnosis import mount_collisions, privilege
 from ...model.diagnosis.mount_collisions import Collision
 from ...model.finding import Finding
 from ...model.kinds.claims import Template
+from ...model.kinds.pods import Container, PodSpec
 from ...model.kinds.workloads import WorkloadObject
 from ...model.managers import manager_of
 from ...model.operator_release import too_old
@@ -19,7 +20,7 @@ from ...model.programs import (
     Program,
     our_claims,
 )
-from ...model.snapshot import Snapshot, devices_of
+from ...model.snapshot import Snapshot
 from ...model.variables import SDL
 from ...model.workloads import (
     OWN_CLAIM,
@@ -75,7 +76,7 @@ def notes(now: Snapshot, program: Program, goal: Goal) -> Iterator[str]:
     if about_release := too_old(now.pods.values()):
         yield about_release
     yield from mount_removal.other_ways_to_input(goal.container)
-    if goal.variables.get(SDL, "") not in ("", SDL.container_in(item)):
+    if goal.variables.get(SDL, "") not in ("", SDL.container_in(program.item)):
         yield environment.SHORT_NOTE
     if manager := manager_of(item):
         yield _ABOUT_MANAGER[manager.kind].format(tool=manager.name)
@@ -102,7 +103,7 @@ def warnings(
     now: Snapshot, program: Program, goal: Goal, removed: Sequence[Collision]
 ) -> Iterator[Finding]:
     """Yield the warnings about the privilege of the container, as it is after the change."""
-    gone = [collision.mount for collision in removed]
+    gone = [collision.mount.raw for collision in removed]
     mounts = [mount for mount in goal.container.get("volumeMounts", ()) if mount not in gone]
     item = environment.applied(goal.item, goal.variables)
     spec = item["spec"]["template"]["spec"]
@@ -113,4 +114,6 @@ def warnings(
     changed = replace(
         program, item=WorkloadObject.parse(item), templates=[Template.parse(goal.template)]
     )
-    return privilege.warnings(now, changed, spec, container, devices_of(goal.template))
+    return privilege.warnings(
+        now, changed, PodSpec.parse(spec), Container.parse(container), changed.templates[0].devices
+    )

@@ -6,42 +6,42 @@ from collections.abc import Iterator
 from difflib import SequenceMatcher
 
 from ..finding import Finding
-from ..objects import GROUP, Object
-from ..pod_containers import running_containers
-from ..snapshot import annotations_of, claims_of
-from ..workloads import CLAIM_ANNOTATION, CONTAINER_ANNOTATION, OWN_CLAIM, Workload
+from ..kinds.pods import Pod
+from ..kinds.workloads import WorkloadObject
+from ..objects import GROUP
+from ..workloads import CLAIM_ANNOTATION, CONTAINER_ANNOTATION, OWN_CLAIM
 
 
-def misplaced(item: Object) -> Iterator[Finding]:
+def misplaced(item: WorkloadObject) -> Iterator[Finding]:
     """Yield a problem if the annotation that requests controllers is in the wrong metadata.
 
     The annotation bluetooth.liken.sh/claim belongs on the pod template of the workload `item`. It
     has no effect on the workload itself. The finding includes a command that adds it to the pod
     template.
     """
-    template = annotations_of(item).get(CLAIM_ANNOTATION)
-    if template is not None and CLAIM_ANNOTATION not in annotations_of(item["spec"]["template"]):
+    template = item.annotations.get(CLAIM_ANNOTATION)
+    if template is not None and CLAIM_ANNOTATION not in item.template.annotations:
         text = f"The annotation {CLAIM_ANNOTATION} belongs on its pods, in spec.template.metadata."
         patch = {"metadata": {"annotations": {CLAIM_ANNOTATION: template}}}
-        yield Finding("problem", text, Workload.of(item).patch_command(patch))
+        yield Finding("problem", text, item.workload.patch_command(patch))
 
 
-def mistakes(pod: Object) -> Iterator[Finding]:
+def mistakes(pod: Pod) -> Iterator[Finding]:
     """Yield a finding for each mistake in the annotations with which a pod requests controllers.
 
     The claim annotation can be misspelt, be a label instead, or have had no effect. The container
     annotation can name a container that does not exist.
     """
-    annotations = annotations_of(pod)
-    edit = f"kubectl edit {Workload.of(pod).arguments}"
+    annotations = pod.annotations
+    edit = f"kubectl edit {pod.workload.arguments}"
     if CLAIM_ANNOTATION not in annotations:
         for key in filter(_is_misspelt, annotations):
             yield Finding("problem", f"Its annotation {key} has to be {CLAIM_ANNOTATION}.", edit)
-        if CLAIM_ANNOTATION in pod["metadata"].get("labels", {}):
+        if CLAIM_ANNOTATION in pod.labels:
             yield Finding(
                 "problem", f"{CLAIM_ANNOTATION} has to be an annotation, not a label.", edit
             )
-    elif all(entry["name"] != OWN_CLAIM for entry, _ in claims_of(pod)):
+    elif pod.spec.claim(OWN_CLAIM) is None:
         text = (
             f"The annotation {CLAIM_ANNOTATION} has had no effect. It needs the name of a"
             " template, Kubernetes 1.36, and the component claim-by-annotation, which must be"
@@ -51,7 +51,7 @@ def mistakes(pod: Object) -> Iterator[Finding]:
         yield Finding("problem", text)
     elif (name := annotations.get(CONTAINER_ANNOTATION)) not in (
         None,
-        *(container["name"] for container in running_containers(pod["spec"])),
+        *(container.name for container in pod.spec.running_containers),
     ):
         yield Finding("problem", f"{CONTAINER_ANNOTATION}: it has no container {name}.", edit)
 

@@ -20,20 +20,18 @@ from ..forecast.matching import can_get
 from ..forecast.shortage import find_unmatched_request
 from ..forecast.turn import advice
 from ..kinds.claims import Claim, Template
-from ..kinds.pods import Pod
+from ..kinds.pods import ClaimEntry, Pod
+from ..kinds.workloads import WorkloadObject
 from ..managers import manager_of, source_of
-from ..objects import Object
-from ..pod_containers import running_containers
 from ..programs import (
     DEFAULT_CONTAINER,
     PodClaim,
     Program,
     allocated_to,
-    containers_with,
     is_for_media_bus,
     our_claims,
 )
-from ..snapshot import Controller, Snapshot, annotations_of, claims_of
+from ..snapshot import Controller, Snapshot
 from ..text import readable
 from ..workloads import CONTAINER_ANNOTATION, OWN_CLAIM, Workload
 from . import mount_collisions, waiting
@@ -104,10 +102,10 @@ def collisions_in(cluster: Snapshot, pod: Pod) -> Iterator[tuple[PodClaim, list[
     for claim in our_claims(cluster, pod):
         if is_for_media_bus(cluster, claim):
             continue
-        with_udev = mount_collisions.has_udev_entries(cluster, claim)
-        for container in containers_with(pod, claim.name):
+        with_udev = mount_collisions.has_udev_entries(cluster, claim.devices)
+        for container in pod.spec.containers_with(claim.name):
             if found := mount_collisions.collisions(
-                pod["spec"], container, claim.name, with_udev=with_udev
+                pod.spec, container, claim.name, with_udev=with_udev
             ):
                 yield claim, found
 
@@ -141,12 +139,12 @@ def _request(cluster: Snapshot, program: Program) -> Iterator[Finding]:
         yield from _undone(cluster, program, program.item)
     for pod in program.pods:
         yield from mistakes(pod)
-        for entry, key in claims_of(pod):
+        for entry, key in pod.claims():
             if key not in cluster.claims:
                 yield from _without_claim(cluster, pod, entry)
 
 
-def _undone(cluster: Snapshot, program: Program, item: Object) -> Iterator[Finding]:
+def _undone(cluster: Snapshot, program: Program, item: WorkloadObject) -> Iterator[Finding]:
     """Yield a problem if a workload has lost the claim that `kubectl bluetooth use` added.
 
     A remaining ResourceClaimTemplate proves that the workload should still have the claim, because
@@ -155,7 +153,7 @@ def _undone(cluster: Snapshot, program: Program, item: Object) -> Iterator[Findi
     pod = program.next_pod
     if not program.templates or pod is None or any(our_claims(cluster, pod)):
         return
-    if any(entry["name"] == OWN_CLAIM for entry, _ in claims_of(pod)):
+    if pod.spec.claim(OWN_CLAIM) is not None:
         return  # the claim's template is missing, which is reported for the existing pod
     text = (
         f"It was given {Selection.of(program.templates[0])}, but something has removed the claim"
@@ -174,27 +172,27 @@ def _undone(cluster: Snapshot, program: Program, item: Object) -> Iterator[Findi
         yield Finding("problem", f"{text} {remedy}", use_again(program))
 
 
-def _without_claim(cluster: Snapshot, pod: Pod, entry: Object) -> Iterator[Finding]:
+def _without_claim(cluster: Snapshot, pod: Pod, entry: ClaimEntry) -> Iterator[Finding]:
     """Yield a finding for an entry of a pod's resourceClaims whose ResourceClaim does not exist.
 
     Without the claim, only names show whether the pod waits for this driver. So the entry is
     reported only if it is named "bluetooth" (`OWN_CLAIM`), or if it refers to a name that equals or
     resembles the name of a claim or template for this driver.
     """
-    namespace = pod["metadata"]["namespace"]
+    namespace = pod.namespace
     known: Mapping[str, Claim | Template]
-    if "resourceClaimTemplateName" in entry:
+    if entry.template:
         kind = "ResourceClaimTemplate"
         known = cluster.templates
     else:
         kind = "ResourceClaim"
         known = cluster.claims
-    name = entry.get("resourceClaimTemplateName") or entry["resourceClaimName"]
+    name = entry.template or entry.claim
     ours = cluster.our_names(known, namespace)
     meant = get_close_matches(name, ours, 1)
     if name in ours:
         yield waiting.without_claim(cluster, pod)
-    elif f"{namespace}/{name}" not in known and (meant or entry["name"] == OWN_CLAIM):
+    elif f"{namespace}/{name}" not in known and (meant or entry.name == OWN_CLAIM):
         text = f"It waits for the {kind} {name}, which does not exist."
         hint = f" Did you mean {meant[0]}?" if meant else ""
         yield Finding("problem", text + hint, f"kubectl get {kind.lower()}s -n {namespace}")
@@ -252,7 +250,7 @@ def _allocation(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     prepare the claim.
     """
     for pod, claim in _claims(cluster, program.pods):
-        if not (claim.is_allocated and pod["spec"].get("nodeName")):
+        if not (claim.is_allocated and pod.spec.node_name):
             yield waiting.unscheduled(cluster, program, pod, claim)
         else:
             yield from filter(None, [waiting.refused(cluster, pod, claim)])
@@ -271,13 +269,13 @@ def _container(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     gone to a sidecar instead of the container that is named after the workload.
     """
     for pod, claim in _claims(cluster, program.all_pods):
-        holders = [container["name"] for container in containers_with(pod, claim.name)]
+        holders = [container.name for container in pod.spec.containers_with(claim.name)]
         if not holders:
             text = f"No container has the claim {claim.name} in its resources.claims."
             repair = use_again(program) if claim.name == OWN_CLAIM else ""
             yield Finding("problem", text, repair or f"kubectl edit {program.workload.arguments}")
         elif claim.name == OWN_CLAIM:
-            names = [container["name"] for container in pod["spec"]["containers"]]
+            names = [container.name for container in pod.spec.containers]
             yield from _sidecar(program, pod, named_after(program.workload, names), "problem")
 
 
@@ -288,7 +286,7 @@ def _reader(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     """
     for pod, claim in _claims(cluster, program.all_pods):
         if claim.name == OWN_CLAIM:
-            likely = likely_readers(program.workload, pod["spec"])
+            likely = likely_readers(program.workload, pod.spec)
             yield from _sidecar(program, pod, likely, "warning")
 
 
@@ -300,9 +298,9 @@ def _sidecar(
     That is the case if the first container received the claim only because the user named no
     container, and is not among the containers that are `likely` to read the input.
     """
-    holders = [container["name"] for container in containers_with(pod, OWN_CLAIM)]
-    names = [container["name"] for container in pod["spec"]["containers"]]
-    annotations = annotations_of(pod)
+    holders = [container.name for container in pod.spec.containers_with(OWN_CLAIM)]
+    names = [container.name for container in pod.spec.containers]
+    annotations = pod.annotations
     stated = {annotations.get(DEFAULT_CONTAINER), program.stated_container}
     # `use` writes the container annotation even if the user has named no container. So the
     # annotation shows a deliberate choice only on a workload that `use` has not changed.
@@ -329,7 +327,7 @@ def _device_files(cluster: Snapshot, program: Program) -> Iterator[Finding]:
                 remedy, command = how_to_remove(program, pod, claim, found)
                 yield Finding("problem", f"{covering[0]} {remedy}", command)
     for pod, claim in _claims(cluster, program.pods):
-        if pod["spec"].get("hostUsers") is False and not _is_for_user_namespace(claim):
+        if not pod.spec.host_users and not _is_for_user_namespace(claim):
             text = "With hostUsers: false it cannot open its controllers."
             needs = "Its claim needs the parameter hostUsers: false"
             if command := use_again(program) if claim.name == OWN_CLAIM else "":
@@ -355,16 +353,13 @@ def how_to_remove(
     text = f"Remove {paths} from your manifest too. {mount_collisions.LOSS}"
     if claim.name == OWN_CLAIM and program.templates:
         return text, use_again(program, "--remove-mounts")
-    return text, program.workload.patch_command(
-        {"spec": mount_collisions.removal(pod["spec"], found)}
-    )
+    return text, program.workload.patch_command({"spec": mount_collisions.removal(pod.spec, found)})
 
 
 def _is_for_user_namespace(claim: PodClaim) -> bool:
     """Return whether an allocated claim works in a pod with `hostUsers: false`."""
     assert claim.claim is not None
-    configs = claim.claim["status"]["allocation"]["devices"].get("config", ())
-    given = [config.get("opaque", {}).get("parameters", {}).get("hostUsers") for config in configs]
+    given = [config.host_users for config in claim.claim.allocated_config]
     return False in given or all(controller.is_media_bus for controller in claim.held)
 
 
@@ -375,8 +370,8 @@ def _running(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     up to date and ready.
     """
     for pod, claim in _claims(cluster, program.pods):
-        for container in containers_with(pod, claim.name):
-            yield from filter(None, [not_running(pod, container["name"], cluster.now)])
+        for container in pod.spec.containers_with(claim.name):
+            yield from filter(None, [not_running(pod, container.name, cluster.now)])
     if program.item is None or not _wants_pods(program):
         return
     if not any(_claims(cluster, program.all_pods)):
@@ -387,7 +382,7 @@ def _running(cluster: Snapshot, program: Program) -> Iterator[Finding]:
             yield Finding("warning", "Its pod is not ready.", describe)
     elif refusal := _why_no_pod(program.item):
         yield Finding("problem", f"It cannot create its pod: {refusal}", describe)
-    elif not any(_claims(cluster, program.pods)) and program.item["spec"].get("paused"):
+    elif not any(_claims(cluster, program.pods)) and program.item.is_paused:
         resume = f"kubectl rollout resume {program.workload.arguments}"
         yield Finding("problem", "It is paused, so it creates no pod with the claim.", resume)
     elif not any(_claims(cluster, program.pods)):
@@ -398,29 +393,22 @@ def _wants_pods(program: Program) -> bool:
     """Return whether a workload should run at least one pod; false if its object is unknown."""
     if program.item is None:
         return False
-    of_daemonset = program.item.get("status", {}).get("desiredNumberScheduled", 0)
-    return bool(program.item["spec"].get("replicas", of_daemonset))
+    return bool(program.item.replicas or program.item.status.desired_nodes)
 
 
-def _is_rolled_out(item: Object) -> bool:
-    status = item.get("status", {})
-    counts = {status.get(field, 0) for field in ("replicas", "updatedReplicas", "readyReplicas")}
-    is_observed = status.get("observedGeneration", 0) >= item["metadata"]["generation"]
-    return bool(is_observed and counts == {item["spec"]["replicas"]})
+def _is_rolled_out(item: WorkloadObject) -> bool:
+    status = item.status
+    counts = {status.replicas, status.updated_replicas, status.ready_replicas}
+    return status.observed_generation >= item.metadata.generation and counts == {item.replicas}
 
 
-def _why_no_pod(item: Object) -> str:
+def _why_no_pod(item: WorkloadObject) -> str:
     """Return the error with which a Deployment's pod was refused, or an empty string.
 
     A quota or Pod Security can refuse a pod, for example.
     """
-    conditions = item.get("status", {}).get("conditions", ())
-    failures = (
-        condition
-        for condition in conditions
-        if (condition["type"], condition["status"]) == ("ReplicaFailure", "True")
-    )
-    return next((str(failure.get("message", "")) for failure in failures), "")
+    failure = item.status.conditions.get("ReplicaFailure")
+    return failure.message if failure is not None and failure.status == "True" else ""
 
 
 def _next_start(cluster: Snapshot, program: Program) -> Iterator[Finding]:
@@ -432,11 +420,11 @@ def _next_start(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     held = allocated_to(cluster, program)
     pods = [program.next_pod] if program.next_pod else program.pods
     for pod in pods:
-        for entry, key in claims_of(pod):
-            template = f"{pod['metadata']['namespace']}/{entry.get('resourceClaimTemplateName')}"
+        for entry, key in pod.claims():
+            template = f"{pod.namespace}/{entry.template}"
             is_gone = key not in cluster.claims and template not in cluster.templates
-            if is_gone and not cluster.is_partial and (held or entry["name"] == OWN_CLAIM):
-                name = entry.get("resourceClaimTemplateName") or entry["resourceClaimName"]
+            if is_gone and not cluster.is_partial and (held or entry.name == OWN_CLAIM):
+                name = entry.template or entry.claim
                 text = f"Its next pod will not start, because {name} was deleted. Create it again."
                 yield Finding("problem", text, use_again(program) or program.workload.use)
     for _, claim in _claims(cluster, pods):
@@ -485,10 +473,10 @@ def _success(cluster: Snapshot, program: Program) -> Finding:
         f"{controller}{'' if controller.is_on else ', which is off'}" for controller in held
     )
     holders = {
-        container["name"]
+        container.name
         for pod, claim in _claims(cluster, program.pods)
-        for container in containers_with(pod, claim.name)
-        if len(running_containers(pod["spec"])) > 1
+        for container in pod.spec.containers_with(claim.name)
+        if len(pod.spec.running_containers) > 1
     }
     place = f" The claim is in its container {' and '.join(sorted(holders))}." if holders else ""
     return Finding("ok", f"It has {listed}.{place}")

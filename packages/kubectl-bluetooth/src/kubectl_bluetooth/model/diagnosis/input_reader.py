@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from ..kinds.pods import Container, PodSpec
 from ..objects import Object
 from ..pod_containers import running_containers
 from ..workloads import Workload
@@ -41,8 +42,9 @@ def is_privileged(container: Object) -> bool:
 
 def _reaches_input(spec: Object, container: Object) -> bool:
     """A privileged container has the node's device files, and needs only udev to find them."""
-    has_udev = is_privileged(container) and mounts_udev(spec, container)
-    return mounts_input(spec, container) or has_udev
+    place = PodSpec.parse(spec), Container.parse(container)
+    has_udev = is_privileged(container) and mounts_udev(*place)
+    return mounts_input(*place) or has_udev
 
 
 def named_after(workload: Workload, names: Sequence[str]) -> list[str]:

@@ -13,9 +13,11 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
+from ..kinds.claims import Devices
+from ..kinds.pods import Container, Mount, PodSpec, Volume
 from ..objects import Object
-from ..pod_containers import in_their_lists, running_containers
-from ..programs import PodClaim, has_discovery
+from ..pod_containers import in_their_lists
+from ..programs import has_discovery
 from ..snapshot import Snapshot
 
 LOSS = (
@@ -39,8 +41,8 @@ class Collision:
     """A volume mount of a container that hides the device files or udev entries of its claim."""
 
     container: str
-    mount: Object
-    volume: Object
+    mount: Mount
+    volume: Volume
     # False if the mount hides only udev's database. A pod usually starts with such a mount.
     covers_device_files: bool
     # A sentence about what else the pod may need the mount for. It is empty if the mount serves
@@ -53,7 +55,7 @@ class Collision:
     @property
     def path(self) -> str:
         """The path of the mount in the container."""
-        return str(self.mount["mountPath"])
+        return self.mount.path
 
     def __str__(self) -> str:
         start = f"Its container {self.container} mounts {self.path}"
@@ -72,66 +74,66 @@ class Collision:
         )
 
 
-def has_udev_entries(cluster: Snapshot, claim: PodClaim) -> bool:
+def has_udev_entries(cluster: Snapshot, devices: Devices) -> bool:
     """Return whether a claim adds entries for its devices to udev's database in a container."""
-    return has_discovery(cluster, claim.devices, "udev")
+    return has_discovery(cluster, devices, "udev")
 
 
-def mounts_udev(spec: Object, container: Object) -> bool:
+def mounts_udev(spec: PodSpec, container: Container) -> bool:
     """Return whether a container of the pod with this spec sees the node's udev database."""
     return any(
-        _contains(_normal(mount["mountPath"]), _ENTRIES) and "hostPath" in volume
+        _contains(_normal(mount.path), _ENTRIES) and volume.source == "hostPath"
         for mount, volume in _mounts(spec, container)
     )
 
 
-def shows_input(mount: Object, volume: Object) -> bool:
+def shows_input(mount: Mount, volume: Volume) -> bool:
     """Return whether a mount shows the node's /dev/input, or something in that folder."""
     return _contains(_INPUT, _host_path(mount, volume))
 
 
-def mounts_input(spec: Object, container: Object) -> bool:
+def mounts_input(spec: PodSpec, container: Container) -> bool:
     """Return whether a container mounts the node's /dev/input, or something in that folder."""
     return mounts_from_node(spec, container, _INPUT)
 
 
-def mounts_from_node(spec: Object, container: Object, folder: str) -> bool:
+def mounts_from_node(spec: PodSpec, container: Container, folder: str) -> bool:
     """Return whether a container mounts a folder of the node, or something in that folder."""
     return any(_contains(folder, _host_path(*found)) for found in _mounts(spec, container))
 
 
-def reads_input_of_node(spec: Object) -> bool:
+def reads_input_of_node(spec: PodSpec) -> bool:
     """Return whether a pod mounts the node's /dev/input in order to read real devices there.
 
     A streaming host reads the devices that it creates, and a device plugin only offers devices to
     other pods.
     """
-    mounts = [found for container in running_containers(spec) for found in _mounts(spec, container)]
+    mounts = [found for container in spec.running_containers for found in _mounts(spec, container)]
     is_plugin = any(_host_path(*found).endswith("/device-plugins") for found in mounts)
     has_input = any(shows_input(*found) for found in mounts)
     return has_input and not (is_plugin or creates_devices_with(spec))
 
 
-def creates_devices_with(spec: Object) -> str:
+def creates_devices_with(spec: PodSpec) -> str:
     """Return the device file, resource or claim through which a pod can create input devices.
 
     The result is empty if the pod's spec shows none. All containers count, because a streaming host
     often creates the devices in one container and reads them in another. A privileged container
     can create devices without any such sign.
     """
-    for container in (*spec.get("initContainers", ()), *spec["containers"]):
+    for container in (*spec.init_containers, *spec.containers):
         for mount, volume in _mounts(spec, container):
             if (source := _host_path(mount, volume)) in _CREATORS:
                 return source
-        resources = container.get("resources", {})
-        claims = (claim["name"] for claim in resources.get("claims", ()))
-        for name in (*resources.get("limits", {}), *claims):
+        for name in (*container.limits, *container.claims):
             if CREATOR_NAME.search(name):
-                return str(name)
+                return name
     return ""
 
 
-def collisions(spec: Object, container: Object, claim: str, *, with_udev: bool) -> list[Collision]:
+def collisions(
+    spec: PodSpec, container: Container, claim: str, *, with_udev: bool
+) -> list[Collision]:
     """Return the mounts of a container that hide the device files or udev entries of its claim.
 
     `spec` is the spec of the pod, and `claim` is the name of the claim in that pod. Mounts of
@@ -139,32 +141,32 @@ def collisions(spec: Object, container: Object, claim: str, *, with_udev: bool) 
     """
     found = []
     for mount, volume in _mounts(spec, container):
-        path = _normal(mount["mountPath"])
+        path = _normal(mount.path)
         if _contains(path, _INPUT) or _DELIVERED.fullmatch(path):
             collision = Collision(
-                container["name"], mount, volume, True, _other_use_of_input(mount, volume)
+                container.name, mount, volume, True, _other_use_of_input(mount, volume)
             )
             found.append(_with_own_devices(spec, collision))
         elif with_udev and _contains(path, _ENTRIES) and _hides_entries(mount, volume):
             other_use = _other_use_of_udev(spec, container, claim, _host_path(mount, volume))
-            found.append(Collision(container["name"], mount, volume, False, other_use))
+            found.append(Collision(container.name, mount, volume, False, other_use))
     return found
 
 
-def unused_volumes(spec: Object, removed: Sequence[Collision]) -> list[Object]:
+def unused_volumes(spec: PodSpec, removed: Sequence[Collision]) -> list[Volume]:
     """Return the volumes of the `removed` mounts that no other mount of the pod uses."""
     gone = {(collision.container, collision.path) for collision in removed}
     mounted = {
-        mount["name"]
-        for container in (*spec.get("initContainers", ()), *spec["containers"])
-        for mount in container.get("volumeMounts", ())
-        if (container["name"], mount["mountPath"]) not in gone
+        mount.name
+        for container in (*spec.init_containers, *spec.containers)
+        for mount in container.mounts
+        if (container.name, mount.path) not in gone
     }
-    names = {collision.mount["name"] for collision in removed} - mounted
-    return [volume for volume in spec.get("volumes", ()) if volume["name"] in names]
+    names = {collision.mount.name for collision in removed} - mounted
+    return [volume for volume in spec.volumes if volume.name in names]
 
 
-def removal(spec: Object, removed: Sequence[Collision]) -> Object:
+def removal(spec: PodSpec, removed: Sequence[Collision]) -> Object:
     """Return the strategic merge patch that removes the given mounts from the spec of a pod.
 
     The patch also removes their volumes, unless another mount uses them.
@@ -177,9 +179,9 @@ def removal(spec: Object, removed: Sequence[Collision]) -> Object:
             if collision.container == name
         ]
         changes.append({"name": name, "volumeMounts": mounts})
-    patch = in_their_lists(spec, changes)
+    patch = in_their_lists(spec.raw, changes)
     if volumes := unused_volumes(spec, removed):
-        patch["volumes"] = [{"name": volume["name"], "$patch": "delete"} for volume in volumes]
+        patch["volumes"] = [{"name": volume.name, "$patch": "delete"} for volume in volumes]
     return patch
 
 
@@ -199,11 +201,11 @@ def what_to_edit(found: Sequence[Collision], source: str) -> str:
     return " ".join((*dict.fromkeys(uses), remove))
 
 
-def _mounts(spec: Object, container: Object) -> Iterator[tuple[Object, Object]]:
+def _mounts(spec: PodSpec, container: Container) -> Iterator[tuple[Mount, Volume]]:
     """Yield each volume mount of a container together with its volume from the pod's spec."""
-    volumes = {volume["name"]: volume for volume in spec.get("volumes", ())}
-    for mount in container.get("volumeMounts", ()):
-        yield mount, volumes.get(mount["name"], {"name": mount["name"]})
+    volumes = {volume.name: volume for volume in spec.volumes}
+    for mount in container.mounts:
+        yield mount, volumes.get(mount.name) or Volume.parse({"name": mount.name})
 
 
 def _normal(path: str) -> str:
@@ -216,26 +218,25 @@ def _contains(folder: str, path: str) -> bool:
     return f"{path}/".startswith(f"{folder.rstrip('/')}/")
 
 
-def _host_path(mount: Object, volume: Object) -> str:
+def _host_path(mount: Mount, volume: Volume) -> str:
     """Return the path on the node that a hostPath mount shows; empty for other volumes."""
-    root = volume.get("hostPath", {}).get("path")
-    return _normal(f"{root}/{mount.get('subPath', '')}") if root else ""
+    return _normal(f"{volume.host_path}/{mount.sub_path}") if volume.host_path else ""
 
 
-def _is_read_only(mount: Object, volume: Object) -> bool:
-    return bool(mount.get("readOnly")) or not _READ_ONLY_VOLUMES.isdisjoint(volume)
+def _is_read_only(mount: Mount, volume: Volume) -> bool:
+    return mount.is_read_only or volume.source in _READ_ONLY_VOLUMES
 
 
-def _hides_entries(mount: Object, volume: Object) -> bool:
+def _hides_entries(mount: Mount, volume: Volume) -> bool:
     """Return whether a mount over udev's database would hide the claim's udev entries.
 
     A hostPath or a read-only mount does. A writable emptyDir does not, because the container
     runtime can mount the claim's entries in it.
     """
-    return "hostPath" in volume or _is_read_only(mount, volume)
+    return volume.source == "hostPath" or _is_read_only(mount, volume)
 
 
-def _other_use_of_input(mount: Object, volume: Object) -> str:
+def _other_use_of_input(mount: Mount, volume: Volume) -> str:
     """Return a sentence about what else a pod may need a mount that covers /dev/input for.
 
     The result is empty if the mount shows only the node's /dev/input or a path below it.
@@ -248,10 +249,10 @@ def _other_use_of_input(mount: Object, volume: Object) -> str:
             f"The program may need other files of the node's {source}. Mount only those, such as"
             " /dev/dri for a GPU and /dev/snd for sound."
         )
-    return f"The volume {volume['name']} is not the node's {_INPUT}, so it may have another use."
+    return f"The volume {volume.name} is not the node's {_INPUT}, so it may have another use."
 
 
-def _with_own_devices(spec: Object, collision: Collision) -> Collision:
+def _with_own_devices(spec: PodSpec, collision: Collision) -> Collision:
     """Add to a mount of /dev/input that the pod needs it for the input devices that it creates."""
     creator = creates_devices_with(spec)
     if not creator or collision.other_use or _normal(collision.path) != _INPUT:
@@ -264,7 +265,7 @@ def _with_own_devices(spec: Object, collision: Collision) -> Collision:
     return replace(collision, other_use=other_use, is_for_own_devices=True)
 
 
-def _other_use_of_udev(spec: Object, container: Object, claim: str, source: str) -> str:
+def _other_use_of_udev(spec: PodSpec, container: Container, claim: str, source: str) -> str:
     """Return a sentence about what else a container may need its mount of udev's database for.
 
     Programs also find GPUs, sound cards and serial ports through that database. So the sentence
@@ -273,16 +274,11 @@ def _other_use_of_udev(spec: Object, container: Object, claim: str, source: str)
     """
     sources = [_host_path(mount, volume) for mount, volume in _mounts(spec, container)]
     devices = [path for path in sources if _contains("/dev", path) and not path.endswith("/shm")]
-    resources = container.get("resources", {})
     others = [
         *(path for path in devices if not _contains(_INPUT, path)),
-        *(name for name in resources.get("limits", {}) if "/" in name),
+        *(name for name in container.limits if "/" in name),
     ]
-    others += (
-        f"the devices of {entry['name']}"
-        for entry in resources.get("claims", ())
-        if entry["name"] != claim
-    )
+    others += (f"the devices of {name}" for name in container.claims if name != claim)
     if not _contains(_UDEV, source):
         return f"The mount contains more than the node's {_UDEV}, so it may have another use."
     return f"The program may need udev to find {', '.join(others)}." if others else ""

@@ -12,10 +12,11 @@ from dataclasses import replace
 from ..claims.selection import RESET, SWITCHED_ON, Selection
 from ..claims.selection_change import combined
 from ..finding import Finding
-from ..objects import Object, Peripheral
+from ..kinds.claims import Claim
+from ..objects import Peripheral
 from ..players import in_game_of
 from ..programs import allocated_to, programs
-from ..snapshot import Snapshot, devices_of, results
+from ..snapshot import Snapshot
 
 _DOCTOR = "kubectl bluetooth doctor"
 
@@ -86,22 +87,20 @@ def _choices(known: Peripheral) -> str:
     return " or ".join(map(str, known.possible_players))
 
 
-def _cause(claim: Object, known: Peripheral, holder: Peripheral) -> str:
+def _cause(claim: Claim, known: Peripheral, holder: Peripheral) -> str:
     """Return why two gamepads of a claim are not exchanged, as the end of a sentence."""
     # The allocation also contains the parameters of the DeviceClass.
-    allocated = claim.get("status", {}).get("allocation", {}).get("devices", {})
-    configs = allocated.get("config") or devices_of(claim).get("config", ())
-    blocks = [config.get("opaque", {}).get("parameters", {}) for config in configs]
-    requests = {result["device"]: result["request"] for result in results(claim)}
-    if any("hidraw" in block.get("discovery", ()) for block in blocks):
+    blocks = claim.allocated_config or claim.devices.config
+    requests = {result.device: result.request for result in claim.results}
+    if any("hidraw" in block.discovery for block in blocks):
         return "the claim asks for hidraw, with which the game orders the players itself"
-    changing = [block for block in blocks if block.get("order") == SWITCHED_ON]
+    changing = [block for block in blocks if block.order == SWITCHED_ON]
     if not changing or requests.get(known.name) != requests.get(holder.name):
         return "the claim has a fixed order"
     if len({*known.claims, *holder.claims}) > 1:
         return "a second claim watches one of them"
     sensors = {"accelerometer", "touchpad"} & {*known.inputs, *holder.inputs}
-    inputs = [block["inputs"] for block in blocks if "inputs" in block]
+    inputs = [block.inputs for block in blocks if block.inputs is not None]
     if sensors and (not inputs or any(sensors.intersection(listed) for listed in inputs)):
         return "the claim also gets the motion sensors or the touchpad of one of them"
     return "their models have different buttons"

@@ -19,7 +19,7 @@ from ..forecast.shortage import shortage
 from ..kinds.pods import Pod
 from ..objects import address_of
 from ..programs import PodClaim, Program
-from ..snapshot import Snapshot, options, requests
+from ..snapshot import Snapshot
 from ..volumes import volume_loss
 from .containers import STARTING, describe_command
 
@@ -95,7 +95,7 @@ def unscheduled(cluster: Snapshot, program: Program, pod: Pod, claim: PodClaim) 
         return bypass
     if not claim.is_allocated and (cause := _cause(cluster, program, claim)):
         return without_controllers(cluster, program, claim, cause)
-    wanted = (option for request in requests(claim.devices) for option in options(request))
+    wanted = claim.devices.options
     controllers = claim.held or [found for option in wanted for found in matching(cluster, option)]
     nodes = sorted({controller.node for controller in controllers})
     text = "Its pod is Pending."

@@ -78,7 +78,7 @@ def test_an_overlay_can_replace_all_images(deployed: ControlPlane, tmp_path: Pat
 
 def test_the_policies_compile_without_warnings(deployed: ControlPlane) -> None:
     policies = deployed.kubectl.get("validatingadmissionpolicies")["items"]
-    assert len(policies) == 12
+    assert len(policies) == 13
     for policy in policies:
         deployed.kubectl(
             "wait",

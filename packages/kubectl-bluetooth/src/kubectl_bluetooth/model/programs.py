@@ -21,6 +21,7 @@ from .snapshot import (
     Snapshot,
     annotations_of,
     is_live,
+    once_per_snapshot,
     results,
 )
 from .workloads import CLAIM_ANNOTATION, CONTAINER_ANNOTATION, LABEL, OWN_CLAIM, Workload
@@ -61,7 +62,7 @@ class PodClaim:
         return len({result["device"] for result in results(self.claim or {})}) > len(self.held)
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class Program:
     """A workload, such as a Deployment, together with its pods and its ResourceClaimTemplates.
 
@@ -147,6 +148,7 @@ class Program:
         return name if any(found["name"] == name for found in containers_of(self.item)) else ""
 
 
+@once_per_snapshot
 def programs(cluster: Snapshot) -> list[Program]:
     """Group a cluster's pods and claim templates by workload, and return one Program for each.
 
@@ -243,6 +245,7 @@ def our_claims(cluster: Snapshot, pod: Pod) -> Iterator[PodClaim]:
             yield PodClaim(entry, source.devices, claim)
 
 
+@once_per_snapshot
 def allocated_to(cluster: Snapshot, program: Program) -> list[Controller]:
     """Return the Bluetooth devices that the scheduler has allocated to the pods of a workload.
 

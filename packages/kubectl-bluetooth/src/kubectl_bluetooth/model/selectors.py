@@ -11,13 +11,16 @@ from __future__ import annotations
 import ast
 import re
 from collections.abc import Mapping
-from functools import cache
+from functools import lru_cache
 from typing import Any
 
 from .objects import GROUP
 
 _TOKEN = re.compile(r""""(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|&&|\|\||!(?!=)|\.\?|//[^\n]*""")
 _IN_PYTHON = {"&&": " and ", "||": " or ", "!": " not ", ".?": "."}
+# The web page runs for months, and tenants write the selectors, so the caches have a limit.
+_MOST_SELECTORS = 512
+_MOST_RESULTS = 8192
 
 
 def may_match(expression: str, attributes: Mapping[str, Any]) -> bool:
@@ -25,21 +28,38 @@ def may_match(expression: str, attributes: Mapping[str, Any]) -> bool:
 
     The result is also true if this module cannot evaluate the selector.
     """
-    return _result(expression, attributes) is not False
+    return _result(expression, _read_by(expression, attributes)) is not False
 
 
 def is_understood(expression: str, attributes: Mapping[str, Any]) -> bool:
     """Return whether this module can evaluate a CEL selector, given all attributes of a device."""
-    known = {name: value for name, value in attributes.items() if value is not None}
-    return isinstance(_result(expression, known), bool)
+    read = tuple(item for item in _read_by(expression, attributes) if item[1] is not None)
+    return isinstance(_result(expression, read), bool)
 
 
-def _result(expression: str, attributes: Mapping[str, Any]) -> Any:
-    device = {"driver": GROUP, "attributes": {GROUP: attributes}, "allowMultipleAllocations": False}
+def _read_by(expression: str, attributes: Mapping[str, Any]) -> tuple[tuple[str, Any], ...]:
+    """Return the attributes that a selector can read. Most devices have the same values in them."""
+    return tuple((name, attributes[name]) for name in _words_in(expression) if name in attributes)
+
+
+@lru_cache(maxsize=_MOST_SELECTORS)
+def _words_in(expression: str) -> frozenset[str]:
+    """Return the names of the fields in a selector, and its strings, which can name a field too."""
+    words = set()
+    for node in ast.walk(_parsed(expression)):
+        match node:
+            case ast.Attribute(_, name) | ast.Constant(str(name)):
+                words.add(name)
+    return frozenset(words)
+
+
+@lru_cache(maxsize=_MOST_RESULTS)
+def _result(expression: str, read: tuple[tuple[str, Any], ...]) -> Any:
+    device = {"driver": GROUP, "attributes": {GROUP: dict(read)}, "allowMultipleAllocations": False}
     return _value(_parsed(expression), {"device": device, "true": True, "false": False})
 
 
-@cache
+@lru_cache(maxsize=_MOST_SELECTORS)
 def _parsed(expression: str) -> ast.expr:
     """Parse a CEL expression as Python. If that fails, return a node that evaluates to None."""
     text = _TOKEN.sub(

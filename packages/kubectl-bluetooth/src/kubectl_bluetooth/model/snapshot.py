@@ -11,8 +11,8 @@ import time
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from functools import cached_property
-from typing import Any, TypeVar
+from functools import cached_property, wraps
+from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from .finding import Finding
 from .kinds.claims import Claim, DeviceClass, Devices, Template
@@ -34,6 +34,27 @@ MAX_NAME = 64
 _NO_INPUT_NODE = f"{GROUP}/no-input-node"
 _WORKLOAD_KINDS = ("Deployment", "StatefulSet", "DaemonSet")
 _Kind = TypeVar("_Kind", bound=Resource)
+_Arguments = ParamSpec("_Arguments")
+_Result = TypeVar("_Result")
+
+
+def once_per_snapshot(
+    function: Callable[Concatenate[Snapshot, _Arguments], _Result],
+) -> Callable[Concatenate[Snapshot, _Arguments], _Result]:
+    """Keep the results of a pure function for as long as the snapshot, its first argument, exists.
+
+    The other arguments have to be hashable, and no caller may change the result.
+    """
+
+    @wraps(function)
+    def cached(cluster: Snapshot, /, *args: _Arguments.args, **named: _Arguments.kwargs) -> _Result:
+        key = (function, args, *named.items())
+        if key not in cluster.results:
+            cluster.results[key] = function(cluster, *args, **named)
+        result: _Result = cluster.results[key]
+        return result
+
+    return cached
 
 
 @dataclass(frozen=True)
@@ -111,6 +132,8 @@ class Snapshot:
     # Whether an admission policy keeps claims from the devices of other namespaces. None if that is
     # unknown, or if no device is reserved.
     has_reservation_policy: bool | None = None
+    # The cache of `once_per_snapshot`. A copy of the snapshot begins with an empty cache.
+    results: dict[object, Any] = field(default_factory=dict, init=False, repr=False, compare=False)
 
     @classmethod
     def of(
@@ -257,7 +280,14 @@ class Snapshot:
 
     def fault_of(self, controller: Controller) -> Finding | None:
         """Return a finding if a controller's Peripheral keeps it from pods, otherwise None."""
-        return fault(self.paired(controller.name), str(controller))
+        return self._faults.get(controller.name)
+
+    @cached_property
+    def _faults(self) -> Mapping[str, Finding | None]:
+        return {
+            name: fault(known, str(self.controller(name) or known))
+            for name, known in self.peripherals.items()
+        }
 
     def link_fault_of(self, controller: Controller) -> Finding | None:
         """Return a problem if a ready controller cannot connect, as on a cable."""
@@ -374,14 +404,24 @@ class Snapshot:
         `own` is a workload to recognise even if its object cannot be read.
         """
         if controller.claim in self.claims and not self.is_partial:
-            pods = self.users(controller.claim)
-            running = {pod.workload for pod in pods if pod.is_live}
-            return running | {pod.workload for pod in pods if self._has_replicas(pod.workload)}
+            return set(self._keepers_of_claim(controller.claim))
         names = self._pod_names(controller)
-        users = {user for user in (*self.workloads, own) if any(map(user.has_pod, names))}
+        users = {user for name in names for user in self._workloads_of_pod(name)}
+        if any(map(own.has_pod, names)):
+            users.add(own)
         if not users:
             return None
         return {user for user in users if user == own or self._has_replicas(user)}
+
+    @once_per_snapshot
+    def _keepers_of_claim(self, claim: str) -> list[Workload]:
+        pods = self.users(claim)
+        return [pod.workload for pod in pods if pod.is_live or self._has_replicas(pod.workload)]
+
+    @once_per_snapshot
+    def _workloads_of_pod(self, pod: str) -> list[Workload]:
+        """Return the workloads that can have a pod with this namespace/name."""
+        return [workload for workload in self.workloads if workload.has_pod(pod)]
 
     def is_being_released(self, controller: Controller) -> bool:
         """Return whether a controller is still allocated, although all its pods are ending."""
@@ -389,12 +429,13 @@ class Snapshot:
             return False
         if self.is_partial:
             names = self._pod_names(controller)
-            users = [user for user in self.workloads if any(map(user.has_pod, names))]
+            users = [user for name in names for user in self._workloads_of_pod(name)]
             return bool(users) and not any(map(self._has_replicas, users))
         reserved = self.claims[controller.claim].reserved_for
         is_for_pods = bool(reserved) and all(user.is_pod for user in reserved)
         return is_for_pods and not any(pod.is_live for pod in self.users(controller.claim))
 
+    @once_per_snapshot
     def claims_of_pods(self, workload: Workload) -> list[Claim]:
         """Return the claims that the pods of a workload own or use, judging by the pods' names."""
         found = []

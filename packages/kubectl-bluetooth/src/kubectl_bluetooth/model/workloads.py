@@ -129,12 +129,14 @@ class Workload(NamedTuple):
         Only the forms of a Deployment and a StatefulSet are known, such as kodi-5d9f7c8b64-x7k2p
         and kodi-0.
         """
-        suffix = r"-\d+" if self.kind == "statefulset" else "-[a-z0-9]+-[a-z0-9]{5}"
-        own = re.escape(f"{self.namespace}/{self.name}") + suffix
         # The API server cuts the generated name of a pod after 58 characters.
-        cut = re.escape(f"{self.namespace}/{self.name[:58]}") + "[-a-z0-9]{5,15}"
-        is_cut = self.kind == "deployment" and len(self.name) > 46
-        return re.fullmatch(cut if is_cut else own, pod) is not None
+        if self.kind == "deployment" and len(self.name) > 46:
+            start = f"{self.namespace}/{self.name[:58]}"
+            end = "[-a-z0-9]{5,15}"
+        else:
+            start = f"{self.namespace}/{self.name}"
+            end = r"-\d+" if self.kind == "statefulset" else "-[a-z0-9]+-[a-z0-9]{5}"
+        return pod.startswith(start) and re.fullmatch(end, pod.removeprefix(start)) is not None
 
 
 def digest(value: object) -> str:

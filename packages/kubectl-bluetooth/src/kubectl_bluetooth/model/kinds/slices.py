@@ -10,6 +10,12 @@ from .metadata import Metadata, at
 from .taints import Taint
 
 
+def _value(typed: Object) -> object:
+    """Return the value of an attribute such as {"bool": true}. A list becomes a hashable tuple."""
+    value = next(iter(typed.values()), None)
+    return tuple(value) if isinstance(value, list) else value
+
+
 class Device(NamedTuple):
     """One device of a ResourceSlice."""
 
@@ -21,8 +27,7 @@ class Device(NamedTuple):
     @classmethod
     def parse(cls, device: Object) -> Device:
         """Parse one entry of `devices`."""
-        typed = at(device, "attributes")
-        attributes = {name: next(iter(value.values())) for name, value in typed.items()}
+        attributes = {name: _value(typed) for name, typed in at(device, "attributes").items()}
         return cls(device["name"], attributes, tuple(map(Taint.parse, at(device, "taints"))))
 
 

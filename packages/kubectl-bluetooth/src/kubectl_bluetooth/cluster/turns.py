@@ -21,6 +21,7 @@ from ..model.forecast.turn import (
     still_busy,
     stopped_by,
 )
+from ..model.kinds.autoscalers import Autoscaler
 from ..model.programs import REPLICAS
 from ..model.snapshot import Snapshot, annotations_of
 from ..model.text import readable
@@ -69,7 +70,7 @@ def try_rights(kubectl: Kubectl, now: Snapshot, turn: Turn) -> None:
     Otherwise one program could be stopped although the other cannot be started.
     """
     for workload in turn.scaled:
-        _scale(kubectl, workload, now.workloads[workload]["spec"]["replicas"], "--dry-run=server")
+        _scale(kubectl, workload, now.workloads[workload].replicas, "--dry-run=server")
     if Restart(turn.workload) in turn.moves:
         _patch(kubectl, turn.workload, {}, "--dry-run=server")
 
@@ -167,11 +168,11 @@ def _wait(kubectl: Kubectl, terminal: Terminal, wait: Wait, timeout: int) -> Non
         time.sleep(rollout.INTERVAL)
 
 
-def _autoscalers(kubectl: Kubectl, namespace: str) -> list[Object]:
+def _autoscalers(kubectl: Kubectl, namespace: str) -> list[Autoscaler]:
     """List the HorizontalPodAutoscalers of a namespace, or none if the user may not list them."""
     try:
         place = kubectl.without_namespace().with_namespace(namespace)
-        return place.items("horizontalpodautoscalers.autoscaling")
+        return [*map(Autoscaler.parse, place.items("horizontalpodautoscalers.autoscaling"))]
     except KubectlError as error:
         if error.reason != "Forbidden":
             raise

@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
+from . import replacement
 from .kinds.claims import Claim, Devices, Template
 from .kinds.pods import ClaimEntry, Pod
 from .kinds.workloads import WorkloadObject
@@ -117,17 +118,8 @@ class Program:
 
     @property
     def can_restart(self) -> bool:
-        """Whether `kubectl rollout restart` would stop the workload's pod, and then start another.
-
-        That requires a Deployment or StatefulSet that has replicas and is not paused. A Deployment
-        must not use rolling updates, and a StatefulSet must not use the strategy OnDelete.
-        """
-        if self.item is None or not self.replicas:
-            return False
-        spec = self.item["spec"]
-        is_rolling = spec.get("strategy", {}).get("type") == "RollingUpdate"
-        is_manual = spec.get("updateStrategy", {}).get("type") == "OnDelete"
-        return not (spec.get("paused") or is_rolling or is_manual)
+        """Whether `kubectl rollout restart` would end the pod, and then start another."""
+        return self.item is not None and replacement.can_restart(self.item, self.pods)
 
     @property
     def all_pods(self) -> list[Pod]:

@@ -13,7 +13,7 @@ from ...model.diagnosis.checks import about, collisions_in, diagnose, how_to_rem
 from ...model.finding import Finding
 from ...model.forecast.forecast import forecast
 from ...model.forecast.handover import missing_reservations
-from ...model.forecast.shortage import RECREATE, is_rolling
+from ...model.forecast.shortage import RECREATE
 from ...model.forecast.turn import notes_on_tools, to_stop_rivals
 from ...model.objects import GROUP
 from ...model.ownership import reservation_command
@@ -25,6 +25,7 @@ from ...model.programs import (
     our_claims,
     programs,
 )
+from ...model.replacement import is_rolling
 from ...model.snapshot import Snapshot, results
 from .devices import without_claim
 
@@ -154,4 +155,4 @@ def _without_joydev(cluster: Snapshot, program: Program) -> Iterator[Finding]:
 
 
 def _is_rolling(program: Program) -> bool:
-    return program.item is not None and is_rolling(program.item["spec"])
+    return program.item is not None and is_rolling(program.item)

@@ -18,11 +18,11 @@ from ...cluster.lookup import find
 from ...cluster.read_cluster import OUR_SLICES
 from ...model.claims.hidraw_parameters import HIDRAW, WHICH_DEVICES
 from ...model.claims.single_claim import NO_INPUT
+from ...model.forecast.safety import refusal_to_scale
 from ...model.objects import GROUP, PERIPHERALS, Peripheral
 from ...model.ownership import about_node_keyboard
 from ...model.snapshot import Snapshot
 from ...model.text import readable
-from ...model.volumes import volume_loss
 from ...model.workloads import Workload
 from ...problem import OK, UNFINISHED, Problem
 from ...terminal import Terminal
@@ -164,9 +164,8 @@ def _how_to_stop(kubectl: Kubectl, device: Peripheral) -> Iterator[str]:
             if workload.use:
                 stored = place.get(workload.kind, workload.name)
                 replicas = stored["spec"]["replicas"]
-                if loss := volume_loss(Snapshot.of([stored]), [workload]):
-                    yield loss.text
-                    yield f"    {loss.command}"
+                if refused := refusal_to_scale(Snapshot.of([stored]), {workload: 0}):
+                    yield str(refused)
                     return
                 yield f"    kubectl scale {workload.arguments} --replicas=0"
                 yield "After the test, start it again:"

@@ -15,12 +15,12 @@ from ..finding import Finding, Status
 from ..forecast import placement
 from ..forecast.forecast import Forecast, forecast
 from ..forecast.matching import can_get, matching
+from ..forecast.safety import refusal_to_scale
 from ..forecast.shortage import shortage
 from ..kinds.pods import Pod
 from ..objects import address_of
 from ..programs import PodClaim, Program
 from ..snapshot import Snapshot
-from ..volumes import volume_loss
 from .containers import STARTING, describe_command
 
 PATIENCE = 60.0  # seconds
@@ -79,8 +79,8 @@ def _cause(cluster: Snapshot, program: Program, claim: PodClaim) -> Finding | No
     if not found.needs_holders:
         # The pod can be older than the workload's template, or wait for its own predecessor.
         return shortage(cluster, program.workload, claim.devices)
-    if loss := volume_loss(cluster, found.best.holders):
-        return replace(loss, text=f"{in_use(found)} {loss.text}")
+    if refused := refusal_to_scale(cluster, dict.fromkeys(found.best.holders, 0)):
+        return replace(refused.finding, text=f"{in_use(found)} {refused.finding.text}")
     if cluster.can_stop(program.workload):
         text = "Pair another controller, or let the workloads take turns with this command:"
         return Finding("problem", f"{in_use(found)} {text}", program.workload.switch)
@@ -99,7 +99,7 @@ def unscheduled(cluster: Snapshot, program: Program, pod: Pod, claim: PodClaim) 
     controllers = claim.held or [found for option in wanted for found in matching(cluster, option)]
     nodes = sorted({controller.node for controller in controllers})
     text = "Its pod is Pending."
-    if obstacle := placement.obstacle_on_all(cluster, pod.spec, nodes):
+    if obstacle := placement.obstacle_on_all(cluster, program, pod, nodes):
         return replace(obstacle, text=f"{text} {obstacle.text}")
     message = _PREEMPTION.sub("", pod.condition("PodScheduled").message)
     if not message:

@@ -13,10 +13,10 @@ from itertools import combinations
 from typing import NamedTuple
 
 from ..claims.selector_mismatch import expressions
-from ..objects import GROUP, Object
-from ..programs import class_specs
+from ..kinds.claims import Devices, RequestOption
+from ..objects import GROUP
 from ..selectors import is_understood
-from ..snapshot import Controller, Snapshot, options, requests
+from ..snapshot import Controller, Snapshot
 from .matching import matching, may_be_ours, untolerated
 
 # A tenant can write a claim for which the search would take hours.
@@ -41,37 +41,37 @@ class Option(NamedTuple):
 
 
 class Request(NamedTuple):
-    """One request of a claim, with the parameters that apply to it."""
+    """One request of a claim, with the parameter `order` that applies to it."""
 
     alternatives: Sequence[Option]
-    parameters: Object
+    order: str
 
 
 # The controllers that each request of one pod takes.
 Allocation = Sequence[Sequence[Controller]]
 
 
-def parse(cluster: Snapshot, devices: Object) -> list[Request]:
+def parse(cluster: Snapshot, devices: Devices) -> list[Request]:
     """Return the requests for controllers in the `devices` field of a claim."""
     return [
         Request(
-            [_option(cluster, option) for option in options(request)],
-            _parameters(cluster, devices, request["name"]),
+            [_option(cluster, option) for option in request.options],
+            _order(cluster, devices, request.name),
         )
-        for request in requests(devices)
+        for request in devices.requests
         if may_be_ours(cluster, request)
     ]
 
 
-def unmodelled(cluster: Snapshot, devices: Object) -> Iterator[str]:
+def unmodelled(cluster: Snapshot, devices: Devices) -> Iterator[str]:
     """Yield a phrase, such as "constraints", for each part of a claim that `allocate` ignores."""
-    if devices.get("constraints"):
+    if devices.has_constraints:
         yield "constraints"
-    for request in requests(devices):
+    for request in devices.requests:
         if not may_be_ours(cluster, request):
             continue
-        for option in options(request):
-            if option.get("capacity"):
+        for option in request.options:
+            if option.asks_for_capacity:
                 yield "a request for capacity"
             if not all(
                 is_understood(selector, controller.attributes)
@@ -120,25 +120,23 @@ def _choices(request: Request, node: str, free: frozenset[str]) -> Iterator[Sequ
             yield ()
 
 
-def _option(cluster: Snapshot, option: Object) -> Option:
-    has_class = option["deviceClassName"] in cluster.classes or cluster.is_partial
+def _option(cluster: Snapshot, option: RequestOption) -> Option:
+    has_class = option.device_class in cluster.classes or cluster.is_partial
     candidates = matching(cluster, option) if has_class else []
     return Option(
         candidates,
-        None if option.get("allocationMode") == "All" else option.get("count", 1),
+        option.count,
         frozenset(controller.name for controller in candidates if untolerated(controller, option)),
-        bool(option.get("adminAccess")),
+        option.has_admin_access,
     )
 
 
-def _parameters(cluster: Snapshot, devices: Object, request: str) -> Object:
-    """Merge the parameters that the DeviceClasses and the claim give to one request."""
-    merged: Object = {}
-    for owner in (*class_specs(cluster, devices), devices):
-        for block in owner.get("config", ()):
-            names = [name.partition("/")[0] for name in block.get("requests") or [request]]
-            opaque = block.get("opaque", {})
-            parameters = opaque.get("parameters")
-            if opaque.get("driver") == GROUP and request in names and isinstance(parameters, dict):
-                merged |= parameters
-    return merged
+def _order(cluster: Snapshot, devices: Devices, request: str) -> str:
+    """Return the parameter `order` of one request. The claim overrides its DeviceClasses."""
+    of_classes = (block for found in cluster.classes_of(devices) for block in found.config)
+    orders = [
+        block.order
+        for block in (*of_classes, *devices.config)
+        if block.driver == GROUP and block.applies_to(request) and block.order
+    ]
+    return orders[-1] if orders else ""

@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-import copy
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
-from ..kinds.claims import Devices
+from ..kinds.claims import DeviceRequest, Devices
 from ..kinds.pods import ClaimEntry
-from ..objects import Object
 from ..ownership import not_reserved_for_others
 from ..programs import PodClaim, Program, our_claims
-from ..snapshot import Controller, Snapshot, is_live, key_of, options, requests
+from ..snapshot import Controller, Snapshot
 from ..workloads import OWN_CLAIM, Workload
 from . import placement
 from .allocation import Allocation, Option, Request, allocate, parse, unmodelled
@@ -23,7 +21,7 @@ class Demand:
     """The controllers that the next pods of a workload ask for, and their possible nodes."""
 
     # The `devices` field of each claim.
-    claims: Sequence[Object]
+    claims: Sequence[Devices]
     # The requests of the first pod.
     requests: Sequence[Request]
     # The requests of each further pod. A claim without a template serves all pods at once.
@@ -36,7 +34,7 @@ class Demand:
     unmodelled: str
 
     @classmethod
-    def of(cls, cluster: Snapshot, program: Program, instead: Object | None = None) -> Demand:
+    def of(cls, cluster: Snapshot, program: Program, instead: Devices | None = None) -> Demand:
         """Collect the requests of a workload's next pod.
 
         `instead` is the `devices` field of a claim that replaces the claim which `use` has added.
@@ -45,18 +43,18 @@ class Demand:
         claims = list(our_claims(cluster, pod))
         if instead is not None:
             claims = [claim for claim in claims if claim.name != OWN_CLAIM]
-            claims.append(PodClaim(ClaimEntry(OWN_CLAIM), Devices.parse(instead)))
+            claims.append(PodClaim(ClaimEntry(OWN_CLAIM), instead))
         claims = [_as_admitted(cluster, program.workload.namespace, claim) for claim in claims]
         first: list[Request] = []
         further: list[Request] = []
         standing = []
         for claim in claims:
-            if "resourceClaimName" not in claim.entry:
+            if not claim.entry.claim:
                 parsed = parse(cluster, claim.devices)
                 first += parsed
                 further += parsed
             elif claim.claim is not None:
-                standing.append(key_of(claim.claim))
+                standing.append(claim.claim.key)
                 first += _of_standing_claim(cluster, program.workload, claim)
         fields = [claim.devices for claim in claims]
         reasons = (reason for devices in fields for reason in unmodelled(cluster, devices))
@@ -91,16 +89,21 @@ def taken(*pods: Allocation) -> list[Controller]:
 def _as_admitted(cluster: Snapshot, namespace: str, claim: PodClaim) -> PodClaim:
     """Return a claim with the selector that the admission policy for reservations would add."""
     matters = any(controller.is_kept_from(namespace) for controller in cluster.controllers)
-    is_new = "resourceClaimName" not in claim.entry
+    is_new = not claim.entry.claim
     if not (matters and is_new) or cluster.has_reservation_policy is False:
         return claim
-    devices = copy.deepcopy(claim.devices.raw)
-    selector = {"cel": {"expression": not_reserved_for_others(namespace)}}
-    for request in requests(devices):
-        if may_be_ours(cluster, request):
-            for option in options(request):
-                option["selectors"] = [*option.get("selectors", ()), selector]
-    return replace(claim, devices=Devices.parse(devices))
+    selector = not_reserved_for_others(namespace)
+
+    def admitted(request: DeviceRequest) -> DeviceRequest:
+        if not may_be_ours(cluster, request):
+            return request
+        options = (
+            replace(option, selectors=(*option.selectors, selector)) for option in request.options
+        )
+        return replace(request, options=tuple(options))
+
+    requests = tuple(map(admitted, claim.devices.requests))
+    return replace(claim, devices=replace(claim.devices, requests=requests))
 
 
 def _of_standing_claim(cluster: Snapshot, workload: Workload, claim: PodClaim) -> list[Request]:
@@ -109,7 +112,7 @@ def _of_standing_claim(cluster: Snapshot, workload: Workload, claim: PodClaim) -
     Such a claim keeps its controllers as long as a pod of another workload uses it.
     """
     assert claim.claim is not None
-    users = filter(is_live, cluster.users(key_of(claim.claim)))
-    if claim.held and any(Workload.of(pod) != workload for pod in users):
-        return [Request([Option(claim.held, len(claim.held))], {})]
+    users = (pod for pod in cluster.users(claim.claim.key) if pod.is_live)
+    if claim.held and any(pod.workload != workload for pod in users):
+        return [Request([Option(claim.held, len(claim.held))], "")]
     return parse(cluster, claim.devices)

@@ -8,7 +8,8 @@ same gamepad has to stop too, because it would take the gamepad first: it is a "
 A controller that is off but has no fault is "asleep". Nothing depends on its holder, so `best`
 leaves it running. `with_sleeping` adds such holders, for a user who wants to play now.
 
-`allocation` imitates the scheduler. `shortage` and `placement` word the reasons.
+`allocation` imitates the scheduler. `placement` and `quota` know what else keeps a pod from
+starting, and `shortage` words the lack of controllers.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from dataclasses import dataclass, field, replace
 
 from ..claims.selector_mismatch import reserved
 from ..finding import Finding
-from ..objects import Object
+from ..kinds.claims import Devices
 from ..ownership import kept_by_node
 from ..programs import Program, allocated_to, our_claims, programs
 from ..snapshot import Controller, Snapshot
@@ -29,6 +30,7 @@ from .allocation import Allocation, TooManyChoicesError
 from .demand import Demand, taken
 from .gains import Gain, improvements, losses, playable
 from .matching import can_get
+from .quota import Budget, is_queued
 from .shortage import find_unmatched_request, shortage, too_many_replicas
 
 
@@ -95,17 +97,16 @@ class Forecast:
         return any(controller.name == device for controller in concerned)
 
 
-def forecast(cluster: Snapshot, program: Program, instead: Object | None = None) -> Forecast:
+def forecast(cluster: Snapshot, program: Program, instead: Devices | None = None) -> Forecast:
     """Forecast the next start of a workload.
 
     `instead` is the `devices` field of a claim that is to replace the claim which `use` has added.
     """
     has = allocated_to(cluster, program)
     demand = Demand.of(cluster, program, instead)
-    search = _Search(cluster, program, demand)
-    bypass = placement.bypass(
-        cluster, program, program.next_pod["spec"] if program.next_pod else {}
-    )
+    search = _Search(cluster, program, demand, Budget(cluster, program, instead))
+    next_pod = program.next_pod
+    bypass = placement.bypass(cluster, program, next_pod.spec) if next_pod is not None else None
     gains = list(losses(cluster, has))
     try:
         alone = search.outcome(may_stop_others=False)
@@ -122,7 +123,7 @@ def forecast(cluster: Snapshot, program: Program, instead: Object | None = None)
     return Forecast(program, has, alone, best, obstacle, gains, doubt, None if obstacle else search)
 
 
-def _doubt_about_policy(cluster: Snapshot, program: Program, instead: Object | None) -> str:
+def _doubt_about_policy(cluster: Snapshot, program: Program, instead: Devices | None) -> str:
     """Return a doubt if the workload needs the policy for reservations, which cannot be read."""
     namespace = program.workload.namespace
     matters = any(controller.is_kept_from(namespace) for controller in cluster.controllers)
@@ -157,7 +158,8 @@ def refusals(
 class _Search:
     """Tries the nodes on which a workload can run, and the workloads that could stop for it."""
 
-    def __init__(self, cluster: Snapshot, program: Program, demand: Demand) -> None:
+    def __init__(self, cluster: Snapshot, program: Program, demand: Demand, budget: Budget) -> None:
+        self._budget = budget
         self._cluster = cluster
         self._program = program
         self._demand = demand
@@ -209,8 +211,10 @@ class _Search:
         if not (pods := self._pods(nodes[0], stopped)):
             return Outcome()
         controllers = taken(*pods)
+        # A holder without a share stops because it uses the quota.
         holders = {
             holder: [found for found in controllers if holder in self._users[found.name]]
+            or self._suitable_of(holder, nodes[0])
             for holder in stopped
         }
         by_node = {
@@ -219,6 +223,7 @@ class _Search:
         rivals = [
             rival for rival in self._rivals(controllers, self.free(stopped)) if rival not in stopped
         ]
+        rivals += self._quota_rivals(len(pods), [*stopped, *rivals])
         return Outcome(controllers, len(pods), by_node, holders, rivals)
 
     def obstacles(self, best: Outcome) -> Iterator[Finding]:
@@ -231,6 +236,7 @@ class _Search:
             if all(faults):
                 yield from filter(None, faults)
             if best.replicas < program.replicas:
+                yield from self._over_quota(program.replicas)
                 yield too_many_replicas(cluster, program.workload, program.replicas, best.replicas)
             return
         claims = self._demand.claims
@@ -241,8 +247,9 @@ class _Search:
             if any(can_get(cluster, devices, controller) for devices in claims)
         ]
         nodes = sorted({controller.node for controller in suitable})
-        spec = program.model_pod["spec"]
-        yield from filter(None, [placement.obstacle_on_all(cluster, spec, nodes)])
+        pod = program.model_pod
+        yield from filter(None, [placement.obstacle_on_all(cluster, program, pod, nodes)])
+        yield from self._over_quota(1)
         ending = {controller.claim for controller in suitable if controller.name in self._users}
         for devices in claims:
             yield from filter(None, [shortage(cluster, program.workload, devices, ending)])
@@ -254,7 +261,63 @@ class _Search:
             yield Finding("problem", text, "kubectl bluetooth list -o wide")
 
     def _pods(self, node: str, stopped: Collection[Workload]) -> list[Allocation]:
-        return self._demand.pods(node, self.free(stopped), self._program.replicas_when_started)
+        """Return what each pod gets that has controllers, and for which the quotas have room."""
+        pods = self._demand.pods(node, self.free(stopped), self._program.replicas_when_started)
+        while pods and self._excess(node, stopped, pods):
+            pods.pop()
+        return pods
+
+    def _excess(
+        self, node: str, stopped: Collection[Workload], pods: Sequence[Allocation]
+    ) -> Finding | None:
+        """Return why a quota refuses some pods, although their holders and their rivals stop.
+
+        A workload that has no suitable controller on the node is never stopped for a quota.
+        """
+        if not self._budget:
+            return None
+        holders = [holder for holder in stopped if self._suitable_of(holder, node)]
+        if not self._budget.excess(len(pods), holders):
+            return None
+        rivals = filter(self._cluster.can_stop, self._rivals(taken(*pods), self.free(stopped)))
+        return self._budget.excess(len(pods), [*holders, *rivals])
+
+    def _over_quota(self, replicas: int) -> Iterator[Finding]:
+        """Yield a problem for each node on which only a quota keeps so many pods from starting."""
+        if not self._budget:
+            return
+        everybody = {user for users in self._users.values() for user in users}
+        for node in self._demand.nodes:
+            pods = self._demand.pods(node, self.free(everybody), replicas)
+            if len(pods) == replicas and (excess := self._excess(node, everybody, pods)):
+                yield excess
+
+    def _quota_rivals(self, replicas: int, stopped: Collection[Workload]) -> list[Workload]:
+        """Return the programs that wait for a quota, and would take its room first."""
+        if not self._budget:
+            return []
+        cluster = self._cluster
+        own = self._program.workload
+        queued = [
+            program
+            for program in programs(cluster)
+            if program.workload.namespace == own.namespace
+            and program.workload not in (own, *stopped)
+            and is_queued(cluster, program)
+            and any(our_claims(cluster, program.model_pod))
+        ]
+        is_short = self._budget.excess(replicas, stopped, queued)
+        return [program.workload for program in queued] if is_short else []
+
+    def _suitable_of(self, holder: Workload, node: str) -> list[Controller]:
+        """Return the controllers of another workload on a node that the claims could get."""
+        return [
+            controller
+            for controller in self._cluster.controllers
+            if controller.node == node
+            and holder in self._users.get(controller.name, ())
+            and any(can_get(self._cluster, devices, controller) for devices in self._demand.claims)
+        ]
 
     def _worth(self, node: str, stopped: Collection[Workload]) -> tuple[int, int, int]:
         """Count the pods that start, their controllers that are on, and those without a fault."""
@@ -337,7 +400,7 @@ def _fewest(
 
 def _is_waiting(cluster: Snapshot, program: Program) -> bool:
     """Return whether a workload has a pod, or is about to have one, that waits for controllers."""
-    if program.item is not None and program.item["spec"].get("replicas") == 0:
+    if program.item is not None and program.workload.use and not program.replicas:
         return False
     claims = [claim for pod in program.pods for claim in our_claims(cluster, pod)]
     if claims:

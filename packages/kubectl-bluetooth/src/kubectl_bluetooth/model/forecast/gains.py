@@ -7,7 +7,6 @@ from typing import NamedTuple
 
 from ..claims.selection import SWITCHED_ON
 from ..finding import Status
-from ..objects import Object
 from ..programs import Program, allocated_to
 from ..snapshot import Controller, Snapshot
 from .demand import Demand, taken
@@ -53,7 +52,7 @@ def improvements(
     # A running pod stays on a node that is cordoned, but its successor cannot go there.
     for node in sorted({controller.node for controller in held} & set(demand.nodes)):
         has = [controller for controller in held if controller.node == node]
-        replicas = sum(pod["spec"].get("nodeName") == node for pod in program.pods)
+        replicas = sum(pod.spec.node_name == node for pod in program.pods)
         pods = demand.pods(node, free, max(replicas, 1), stays_on_node=True)
         if any(found.is_kept_from(program.workload.namespace) for found in taken(*pods)):
             continue  # the new pods would not start
@@ -61,7 +60,7 @@ def improvements(
         for pod in pods[:1]:
             for request, controllers in zip(demand.requests, pod, strict=True):
                 kept = [controller for controller in controllers if controller in has]
-                yield from _first_player(cluster, request.parameters, kept)
+                yield from _first_player(cluster, request.order, kept)
 
 
 def playable(cluster: Snapshot, controllers: Sequence[Controller]) -> list[Controller]:
@@ -88,10 +87,10 @@ def _more_controllers(
 
 
 def _first_player(
-    cluster: Snapshot, parameters: Object, controllers: Sequence[Controller]
+    cluster: Snapshot, order: str, controllers: Sequence[Controller]
 ) -> Iterator[Gain]:
     """Yield a warning if player 1 is off, and only a restart makes another gamepad player 1."""
-    if parameters.get("order") not in ("connected", "paired", SWITCHED_ON):
+    if order not in ("connected", "paired", SWITCHED_ON):
         return
     on = playable(cluster, controllers)
     for first in controllers:

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ..objects import Object
+from ..kinds.claims import Devices
 from ..programs import Program, allocated_to, programs
 from ..snapshot import Controller, Snapshot
 from .forecast import Forecast, forecast
@@ -18,7 +18,7 @@ from .turn import Reserve
 
 
 def forecast_with_handover(
-    cluster: Snapshot, program: Program, instead: Object | None = None
+    cluster: Snapshot, program: Program, instead: Devices | None = None
 ) -> Forecast:
     """Forecast a workload that takes over the keyboards without which it could not start.
 
@@ -61,7 +61,7 @@ def missing_reservations(cluster: Snapshot, program: Program) -> list[Reserve]:
     return [step for step in steps if not step.earlier]
 
 
-def releases(cluster: Snapshot, program: Program, instead: Object) -> Iterator[Reserve | str]:
+def releases(cluster: Snapshot, program: Program, instead: Devices) -> Iterator[Reserve | str]:
     """Yield the steps that free the keyboards which a workload gives up, and notes on the others.
 
     `instead` is the `devices` field of the workload's next claim, and is empty for `use --undo`.

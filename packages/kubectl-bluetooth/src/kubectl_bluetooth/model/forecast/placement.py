@@ -1,30 +1,36 @@
-"""Finds the simplest reasons why a pod cannot run on the node of its controllers.
+"""Finds the reasons why a pod cannot run on the node of its controllers.
 
-This is not a scheduler. It knows nothing of affinities, taints or resources.
+It knows node selectors and affinities, cordons, taints and volumes, but not the free memory or the
+affinities between pods. An object that the user may not read is not an obstacle.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterator, Sequence
 
 from ..finding import Finding
+from ..kinds.nodes import Node, NodeTerm, Requirement
+from ..kinds.pods import Pod, PodSpec
+from ..kinds.taints import Taint
 from ..managers import source_of
-from ..objects import Object
 from ..programs import Program
 from ..snapshot import Snapshot
 from ..workloads import Workload
 
 HOSTNAME = "kubernetes.io/hostname"
+_OF_KUBERNETES = "node.kubernetes.io/"
+_CORDON = Taint.parse({"key": f"{_OF_KUBERNETES}unschedulable", "effect": "NoSchedule"})
+_UNHEARD = (f"{_OF_KUBERNETES}not-ready", f"{_OF_KUBERNETES}unreachable")
 
 
 def possible_nodes(cluster: Snapshot, program: Program) -> list[str]:
     """Return the nodes with controllers to which the scheduler can send a workload's next pod."""
     # A pod that runs has a nodeName too, so only the nodeName of a pod template counts.
-    if program.next_pod is not None and program.next_pod["spec"].get("nodeName"):
+    if program.next_pod is not None and program.next_pod.spec.node_name:
         return []
-    spec = program.model_pod["spec"]
+    pod = program.model_pod
     nodes = sorted({controller.node for controller in cluster.controllers})
-    return [node for node in nodes if obstacle(cluster, spec, node) is None]
+    return [node for node in nodes if not any(_obstacles(cluster, program, pod, node))]
 
 
 def hostname_of(cluster: Snapshot, node: str) -> str:
@@ -39,12 +45,12 @@ def command_to_keep(cluster: Snapshot, workload: Workload, node: str) -> str:
     return workload.patch_command({"spec": {"nodeSelector": selector}})
 
 
-def bypass(cluster: Snapshot, program: Program, spec: Object) -> Finding | None:
+def bypass(cluster: Snapshot, program: Program, spec: PodSpec) -> Finding | None:
     """Return a problem if a pod names its node, so that the scheduler never allocates its claim.
 
     `spec` is the spec of a pod whose claim is not allocated, or of the workload's next pod.
     """
-    node = spec.get("nodeName")
+    node = spec.node_name
     if not node:
         return None
     hostname = hostname_of(cluster, node)
@@ -59,39 +65,117 @@ def bypass(cluster: Snapshot, program: Program, spec: Object) -> Finding | None:
     return Finding("problem", f"{text}, and with this command:" if command else f"{text}.", command)
 
 
-def obstacle_on_all(cluster: Snapshot, spec: Object, nodes: Collection[str]) -> Finding | None:
-    """Return the first node's `obstacle` if each of these nodes has one, and otherwise None."""
-    found = [obstacle(cluster, spec, node) for node in nodes]
+def obstacle_on_all(
+    cluster: Snapshot, program: Program, pod: Pod, nodes: Collection[str]
+) -> Finding | None:
+    """Return why a pod cannot run on the first node, if it can run on none of them."""
+    found = [next(_obstacles(cluster, program, pod, node), None) for node in nodes]
     return found[0] if found and all(found) else None
 
 
-def obstacle(cluster: Snapshot, spec: Object, node: str) -> Finding | None:
-    """Return a finding if a pod's nodeSelector excludes a node, or if the node is cordoned.
+def _obstacles(cluster: Snapshot, program: Program, pod: Pod, name: str) -> Iterator[Finding]:
+    """Yield the reasons why a pod cannot run on a node.
 
-    `spec` is the spec of the pod. For a user who may not read the Node, such as the web page, only
-    the label kubernetes.io/hostname counts. The kubelet sets it to the name of the node, unless a
-    cloud provider names the node.
+    If the user may not read the Node, only the label kubernetes.io/hostname counts. The kubelet
+    sets it to the name of the node, unless a cloud provider names the node.
     """
-    known: Object = cluster.nodes.get(node, {})
-    labels = known["metadata"].get("labels", {}) if known else {HOSTNAME: node}
-    for key, value in spec.get("nodeSelector", {}).items():
-        if labels.get(key) != value and (known or key == HOSTNAME):
-            text = (
-                f"It has to run where its controllers are, on node {node}, but its nodeSelector"
-                f" asks for {key}={value}. Change the selector, or pair a controller with a node"
-                " that has this label."
+
+    def problem(cause: str, command: str) -> Finding:
+        text = f"It has to run where its controllers are, on node {name}, but {cause}"
+        return Finding("problem", text, command)
+
+    node = cluster.nodes.get(name)
+    labels = {HOSTNAME: name} if node is None else node.labels
+    for key, value in pod.spec.node_selector.items():
+        if labels.get(key) != value and (node is not None or key == HOSTNAME):
+            cause = (
+                f"its nodeSelector asks for {key}={value}. Change the selector, or pair a"
+                " controller with a node that has this label."
             )
-            return Finding("problem", text, "kubectl get nodes --show-labels")
-    if known.get("spec", {}).get("unschedulable") and not _tolerates_cordon(spec):
-        text = f"It has to run where its controllers are, but node {node} is cordoned."
-        return Finding("problem", text, f"kubectl uncordon {node}")
-    return None
+            yield problem(cause, "kubectl get nodes --show-labels")
+    if node is None:
+        return
+    if not _is_selected(node, pod.spec.node_affinity):
+        yield problem("its nodeAffinity excludes that node.", "kubectl get nodes --show-labels")
+    if node.is_cordoned and _repels(_CORDON, program, pod):
+        text = f"It has to run where its controllers are, but node {name} is cordoned."
+        yield Finding("problem", text, f"kubectl uncordon {name}")
+    for taint in node.taints:
+        if _repels(taint, program, pod):
+            yield problem(_about(taint), f"kubectl describe node {name}")
+    for claim in _volume_claims(program, pod):
+        bound = cluster.volume_claims.get(f"{pod.namespace}/{claim}")
+        volume = cluster.volumes.get(bound.volume) if bound is not None else None
+        if volume is not None and not _is_selected(node, volume.node_affinity):
+            cause = (
+                f"its volume {claim} is on another node. Move the volume, or pair a controller with"
+                " that node."
+            )
+            yield problem(cause, f"kubectl describe persistentvolume {volume.name}")
 
 
-def _tolerates_cordon(spec: Object) -> bool:
-    """Return whether a pod may be scheduled to a cordoned node, as the pods of a DaemonSet may."""
-    return any(
-        toleration.get("key", "") in ("", "node.kubernetes.io/unschedulable")
-        and toleration.get("effect", "") in ("", "NoSchedule")
-        for toleration in spec.get("tolerations", ())
+def _repels(taint: Taint, program: Program, pod: Pod) -> bool:
+    """Return whether a taint of a node keeps a pod, or the pods of a template, from that node."""
+    if taint.effect not in ("NoSchedule", "NoExecute"):
+        return False
+    # A pod has more tolerations than its template. The API server adds these two to every pod, a
+    # DaemonSet adds more, and a RuntimeClass can add any. The existing pods show further ones.
+    is_own = taint.key.startswith(_OF_KUBERNETES)
+    if taint.key in _UNHEARD:
+        is_added = taint.effect == "NoExecute"
+    else:
+        is_added = program.workload.kind == "daemonset" if is_own else bool(pod.spec.runtime_class)
+    if is_added and not pod.name:
+        return False
+    pods = [pod] if pod.name else [pod, *program.pods]
+    return not any(
+        toleration.tolerates(taint) or toleration.operator in ("Gt", "Lt")
+        for known in pods
+        for toleration in known.spec.tolerations
     )
+
+
+def _about(taint: Taint) -> str:
+    if taint.key in _UNHEARD:
+        return "that node is not ready. Switch it on, or repair it."
+    value = f"={taint.value}" if taint.value else ""
+    return f"it does not tolerate that node's taint {taint.key}{value}:{taint.effect}."
+
+
+def _volume_claims(program: Program, pod: Pod) -> list[str]:
+    """Name the PersistentVolumeClaims of a pod, or of the first pod that a template leads to."""
+    claims = {volume.name: volume.claim for volume in pod.spec.volumes}
+    item = program.item
+    if item is not None and not pod.name:
+        for name in item.volume_templates:
+            claims[name] = f"{name}-{item.name}-{item.first_ordinal}"
+    return list(filter(None, claims.values()))
+
+
+def _is_selected(node: Node, terms: Sequence[NodeTerm]) -> bool:
+    """Return whether a node meets one term of a required node affinity, if there are any terms."""
+
+    def meets(term: NodeTerm) -> bool:
+        by_label = (_holds(wanted, node.labels.get(wanted.key)) for wanted in term.labels)
+        by_name = (_holds(wanted, node.name) for wanted in term.fields)
+        return any(term) and all(by_label) and all(by_name)
+
+    return not terms or any(map(meets, terms))
+
+
+def _holds(requirement: Requirement, value: str | None) -> bool:
+    """Return whether the value of a label meets a requirement. None is a missing label."""
+    match requirement.operator:
+        case "In":
+            return value in requirement.values
+        case "NotIn":
+            return value not in requirement.values
+        case "DoesNotExist":
+            return value is None
+        case "Gt" | "Lt":
+            try:
+                difference = int(value or "") - int(requirement.values[0])
+            except (ValueError, IndexError):
+                return False
+            return difference > 0 if requirement.operator == "Gt" else difference < 0
+    return value is not None

@@ -6,12 +6,13 @@ through `turn.refusal`. `model.replacement` says whether a restart will happen.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Literal, NamedTuple
 
 from ..finding import Finding
+from ..kinds.autoscalers import Autoscaler
+from ..kinds.workloads import WorkloadObject
 from ..managers import owner_of
-from ..objects import Object
 from ..snapshot import Snapshot
 from ..volumes import volume_loss
 from ..workloads import Workload
@@ -38,7 +39,7 @@ class Refusal(NamedTuple):
 
 
 def refusal_to_scale(
-    cluster: Snapshot, replicas: Mapping[Workload, int], autoscalers: Iterable[Object] = ()
+    cluster: Snapshot, replicas: Mapping[Workload, int], autoscalers: Sequence[Autoscaler] = ()
 ) -> Refusal | None:
     """Return why some workloads must not get these numbers of replicas, or None if they may.
 
@@ -54,10 +55,10 @@ def refusal_to_scale(
 
 
 def _refusals(
-    cluster: Snapshot, workload: Workload, replicas: int, autoscalers: Iterable[Object]
+    cluster: Snapshot, workload: Workload, replicas: int, autoscalers: Sequence[Autoscaler]
 ) -> Iterator[Refusal]:
     item = cluster.workloads[workload]
-    is_down = replicas < item["spec"].get("replicas", 0)
+    is_down = replicas < item.replicas
     if is_down and (loss := volume_loss(cluster, [workload])):
         yield Refusal("volumes", workload, loss)
     if is_down and _cannot_scale_down(item):
@@ -67,7 +68,7 @@ def _refusals(
         )
         command = f"kubectl describe {workload.arguments}"
         yield Refusal("stuck", workload, Finding("problem", text, command))
-    if replicas and "deletionTimestamp" in item["metadata"]:
+    if replicas and item.metadata.is_deleted:
         text = f"{workload} is being deleted, so Kubernetes starts no pod for it."
         yield Refusal("stuck", workload, Finding("problem", text))
     if owner := owner_of(item):
@@ -76,43 +77,38 @@ def _refusals(
         yield from _by_autoscaler(workload, autoscaler)
 
 
-def _cannot_scale_down(item: Object) -> bool:
+def _cannot_scale_down(item: WorkloadObject) -> bool:
     """Return whether a StatefulSet would keep its pods although it has fewer replicas.
 
     It ends the last pod first, and ends a pod that is not Ready only if all pods before it are
     (processCondemned in Kubernetes, pkg/controller/statefulset/stateful_set_control.go).
     """
-    status = item.get("status", {})
-    is_ordered = (
-        item["kind"] == "StatefulSet" and item["spec"].get("podManagementPolicy") != "Parallel"
-    )
-    return bool(is_ordered and status.get("replicas", 0) - status.get("readyReplicas", 0) > 1)
+    is_ordered = item.kind == "StatefulSet" and not item.is_parallel
+    return is_ordered and item.status.replicas - item.status.ready_replicas > 1
 
 
-def _by_autoscaler(workload: Workload, autoscaler: Object) -> Iterator[Refusal]:
+def _by_autoscaler(workload: Workload, autoscaler: Autoscaler) -> Iterator[Refusal]:
     """Yield a refusal if an autoscaler, or its owner, would start a stopped workload again.
 
     An autoscaler leaves a workload without replicas alone, unless its own minimum is zero
     (reconcileAutoscaler in Kubernetes, pkg/controller/podautoscaler/horizontal.go).
     """
-    metadata = autoscaler["metadata"]
-    target = autoscaler["spec"]["scaleTargetRef"]
-    if Workload(metadata["namespace"], target["kind"].lower(), target["name"]) != workload:
+    if autoscaler.target != workload:
         return
-    owner = owner_of(autoscaler)
-    if owner.startswith("the ScaledObject "):
+    owner = autoscaler.metadata.controller
+    if owner is not None and owner.kind == "ScaledObject":
         command = (
-            f"kubectl annotate scaledobject {owner.rpartition(' ')[2]} -n {workload.namespace}"
+            f"kubectl annotate scaledobject {owner.name} -n {workload.namespace}"
             " autoscaling.keda.sh/paused=true"
         )
-        yield _undone(workload, owner, "Pause it:", command)
-    elif owner:
-        yield _undone(workload, owner, "Change them there.")
-    elif not autoscaler["spec"].get("minReplicas", 1):
-        name = f"the HorizontalPodAutoscaler {metadata['name']}"
+        yield _undone(workload, owner_of(autoscaler), "Pause it:", command)
+    elif owner is not None:
+        yield _undone(workload, owner_of(autoscaler), "Change them there.")
+    elif not autoscaler.min_replicas:
+        name = f"the HorizontalPodAutoscaler {autoscaler.name}"
         yield _undone(workload, name, "Set its minReplicas to 1.")
 
 
 def _undone(workload: Workload, tool: str, remedy: str, command: str = "") -> Refusal:
-    text = f"The replicas of {workload} are set by {tool}, which would undo a switch. {remedy}"
+    text = f"The replicas of {workload} are set by {tool}, which would undo a change. {remedy}"
     return Refusal("undone", workload, Finding("problem", text, command))

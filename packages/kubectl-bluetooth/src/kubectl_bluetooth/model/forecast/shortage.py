@@ -9,19 +9,21 @@ from dataclasses import replace
 from ..claims.selection import DEVICE_CLASS, Selection
 from ..claims.selector_mismatch import compared_with, expressions, mismatch, reserved
 from ..finding import Finding
-from ..objects import GROUP, Object, address_of
+from ..kinds.claims import Devices, RequestOption
+from ..objects import GROUP, address_of
 from ..programs import Program
-from ..snapshot import Controller, Snapshot, options, requests
-from ..volumes import volume_loss
+from ..replacement import is_rolling
+from ..snapshot import Controller, Snapshot
 from ..workloads import Workload
 from .matching import matching, may_be_ours, untolerated
+from .safety import refusal_to_scale
 
 # The option for `kubectl patch` that sets the strategy of a Deployment to Recreate.
 RECREATE = """--patch='{"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'"""
 
 
 def find_unmatched_request(
-    cluster: Snapshot, devices: Object, suspects: Sequence[Controller] = ()
+    cluster: Snapshot, devices: Devices, suspects: Sequence[Controller] = ()
 ) -> Finding | None:
     """Return a finding for the first request of a claim that matches no controller at all.
 
@@ -29,21 +31,20 @@ def find_unmatched_request(
     None if nothing is found. `devices` is the `devices` field of the claim. `suspects` are the
     controllers that the workload uses now, which the advice considers first.
     """
-    for request in filter(lambda request: may_be_ours(cluster, request), requests(devices)):
-        last = options(request)[-1]  # the last alternative asks for the least
-        if (name := last["deviceClassName"]) not in cluster.classes and not cluster.is_partial:
+    for request in filter(lambda request: may_be_ours(cluster, request), devices.requests):
+        last = request.options[-1]  # the last alternative asks for the least
+        if (name := last.device_class) not in cluster.classes and not cluster.is_partial:
             return _without_class(name)
-        if not any(matching(cluster, option) for option in options(request)):
+        if not any(matching(cluster, option) for option in request.options):
             return mismatch(cluster, last, suspects, _named_in(cluster, devices))
     return None
 
 
-def _named_in(cluster: Snapshot, devices: Object) -> list[Controller]:
+def _named_in(cluster: Snapshot, devices: Devices) -> list[Controller]:
     """Return the controllers that the requests of a claim select by their name or address."""
     return [
         controller
-        for request in requests(devices)
-        for option in options(request)
+        for option in devices.options
         if any(compared_with(word, expressions(cluster, option)) for word in ("name", "address"))
         for controller in matching(cluster, option)
     ]
@@ -56,25 +57,25 @@ def _without_class(name: str) -> Finding:
 
 
 def shortage(
-    cluster: Snapshot, workload: Workload, devices: Object, ending: Collection[str] = ()
+    cluster: Snapshot, workload: Workload, devices: Devices, ending: Collection[str] = ()
 ) -> Finding | None:
     """Return a finding that explains why a claim cannot be allocated, or None if no cause is found.
 
     `devices` is the `devices` field of the claim. `ending` lists claims, as namespace/name, that
     are about to be released. Their controllers count as free.
     """
-    for request in filter(lambda request: may_be_ours(cluster, request), requests(devices)):
-        found = [_shortage(cluster, workload, option, ending) for option in options(request)]
+    for request in filter(lambda request: may_be_ours(cluster, request), devices.requests):
+        found = [_shortage(cluster, workload, option, ending) for option in request.options]
         if found and all(found):
             return found[-1]  # the last alternative asks for the least
     return None
 
 
 def _shortage(
-    cluster: Snapshot, workload: Workload, option: Object, ending: Collection[str]
+    cluster: Snapshot, workload: Workload, option: RequestOption, ending: Collection[str]
 ) -> Finding | None:
     """Return why one alternative of a request cannot get enough controllers, or None if it can."""
-    if (name := option["deviceClassName"]) not in cluster.classes:
+    if (name := option.device_class) not in cluster.classes:
         return _without_class(name)
     if not (candidates := matching(cluster, option)):
         return mismatch(cluster, option)
@@ -85,9 +86,9 @@ def _shortage(
     free = Counter(controller.node for controller in candidates if not obstacles[controller.name])
     most = max(free.values(), default=0)
     first = next(filter(None, obstacles.values()), None)
-    if option.get("allocationMode") == "All":
+    if option.count is None:
         return first
-    if most >= (needed := option.get("count", 1)):
+    if most >= (needed := option.count):
         return None
     too_few = ""
     if needed > 1:
@@ -101,25 +102,25 @@ def _obstacle(
     cluster: Snapshot,
     workload: Workload,
     controller: Controller,
-    option: Object,
+    option: RequestOption,
     ending: Collection[str],
 ) -> Finding | None:
     """Return a finding if a request cannot get a controller that is reserved, used or tainted."""
     if controller.is_kept_from(workload.namespace):
         return reserved(cluster, controller)
-    if controller.claim and controller.claim not in ending and not option.get("adminAccess"):
+    if controller.claim and controller.claim not in ending and not option.has_admin_access:
         return _in_use(cluster, workload, controller)
     if not (taints := untolerated(controller, option)):
         return None
     if fault := cluster.fault_of(controller):
         return fault
-    if rule := next((taint["rule"] for taint in taints if "rule" in taint), ""):
+    if rule := next((taint.rule for taint in taints if taint.rule), ""):
         text = f"The DeviceTaintRule {rule} keeps {controller} from new pods, until it is deleted."
         return Finding("problem", text, f"kubectl describe devicetaintrule {rule}")
-    is_expired = any(taint.get("value") == "toleration-expired" for taint in taints)
-    why = f"the claim does not tolerate {taints[0]['key']}"
+    is_expired = any(taint.value == "toleration-expired" for taint in taints)
+    why = f"the claim does not tolerate {taints[0].key}"
     why = "a claim's tolerationSeconds have run out" if is_expired else why
-    if taints[0]["key"].startswith(GROUP) and not controller.is_on:
+    if taints[0].key.startswith(GROUP) and not controller.is_on:
         return Finding("problem", f"{controller} is off, and {why}. Press a button on it.")
     return Finding(
         "problem", f"{controller} is tainted, and {why}.", "kubectl describe resourceslices"
@@ -132,25 +133,24 @@ def _in_use(cluster: Snapshot, workload: Workload, controller: Controller) -> Fi
     if not pods:
         names = ", ".join(cluster.paired(controller.name).users) or f"claim {controller.claim}"
         return Finding("problem", f"{controller} is in use by {names}.", "kubectl bluetooth list")
-    holder = Workload.of(pods[0])
-    pod = pods[0]["metadata"]
-    if "deletionTimestamp" in pod:
-        return Finding("warning", f"{controller} is in use until pod {pod['name']} has ended.")
-    spec = cluster.workloads[holder]["spec"] if holder in cluster.workloads else {}
-    is_deployment = holder.kind == "deployment"
-    if holder == workload and is_deployment and spec.get("replicas") == 1 and is_rolling(spec):
+    pod = pods[0]
+    holder = pod.workload
+    if pod.metadata.is_deleted:
+        return Finding("warning", f"{controller} is in use until pod {pod.name} has ended.")
+    own = cluster.workloads.get(holder) if holder == workload else None
+    if own is not None and own.replicas == 1 and is_rolling(own):
         text = f"Its old pod has {controller}, and a rolling update waits for the new one."
         return Finding("problem", text, f"kubectl patch {workload.arguments} {RECREATE}")
-    if holder == workload and spec.get("replicas", 1) > 1:
+    if own is not None and own.replicas > 1:
         served = {
-            user["metadata"]["uid"]
+            user.metadata.uid
             for other in cluster.controllers
             for user in cluster.users(other.claim)
-            if Workload.of(user) == workload
+            if user.workload == workload
         }
-        return too_many_replicas(cluster, workload, spec["replicas"], len(served))
+        return too_many_replicas(cluster, workload, own.replicas, len(served))
     if holder == workload:
-        text = f"Its pod {pod['name']} has {controller} in the claim {controller.claim}."
+        text = f"Its pod {pod.name} has {controller} in the claim {controller.claim}."
         return Finding("problem", text, f"kubectl describe {workload.arguments}")
     text = f"{controller} is in use by {holder}. Pair another controller, or stop that workload."
     return Finding("problem", text)
@@ -164,17 +164,10 @@ def too_many_replicas(
         f"It has {replicas} replicas, and each needs controllers of its own. There are only enough"
         f" for {possible}"
     )
-    if loss := volume_loss(cluster, [workload]):
-        return Finding("problem", f"{text}. {loss.text}", loss.command)
+    if refused := refusal_to_scale(cluster, {workload: possible}):
+        return replace(refused.finding, text=f"{text}. {refused.finding.text}")
     command = f"kubectl scale {workload.arguments} --replicas={possible}"
     return Finding("problem", f"{text}, so reduce the replicas:", command)
-
-
-def is_rolling(spec: Object) -> bool:
-    """Return whether a Deployment with this spec starts a new pod before it ends the old pod."""
-    strategy = spec.get("strategy", {})
-    surge = strategy.get("rollingUpdate", {}).get("maxSurge")
-    return strategy.get("type") != "Recreate" and surge not in (0, "0", "0%")
 
 
 def advice_without_missing(cluster: Snapshot, program: Program) -> list[str]:

@@ -5,12 +5,12 @@ The plugin carries them out with kubectl, and the web page with its own client.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from ..finding import Finding
-from ..managers import manager_of
-from ..objects import Object
+from ..kinds.autoscalers import Autoscaler
+from ..managers import manager_of, options_to_last
 from ..programs import Program
 from ..snapshot import Controller, Snapshot
 from ..workloads import Workload
@@ -58,7 +58,7 @@ class Start:
             return f"Start {self.workload}"
         return (
             f"Start {self.workload} with {self.replicas} of its {self.earlier} replicas, because"
-            " there are too few controllers"
+            " no more can start"
         )
 
 
@@ -155,7 +155,7 @@ def stopped_by(moves: Sequence[Move]) -> list[Workload]:
 
 
 def refusal_of(
-    cluster: Snapshot, moves: Sequence[Move], autoscalers: Iterable[Object] = ()
+    cluster: Snapshot, moves: Sequence[Move], autoscalers: Sequence[Autoscaler] = ()
 ) -> Refusal | None:
     """Return why some steps are not safe, or would not last, or else None."""
     starts = {move.workload: move.replicas for move in moves if isinstance(move, Start)}
@@ -165,7 +165,9 @@ def refusal_of(
     )
 
 
-def refusal(cluster: Snapshot, turn: Turn, autoscalers: Iterable[Object] = ()) -> Refusal | None:
+def refusal(
+    cluster: Snapshot, turn: Turn, autoscalers: Sequence[Autoscaler] = ()
+) -> Refusal | None:
     """Return why a turn is not safe, or would not give the workload its controllers, or None.
 
     `autoscalers` are the known HorizontalPodAutoscalers.
@@ -265,8 +267,7 @@ def _turn(
     for holder, share in outcome.holders.items():
         stopped[holder] = f"which has {', '.join(map(_with_state, share))}"
     moves: list[Move] = [
-        Stop(other, cluster.workloads[other]["spec"]["replicas"], why)
-        for other, why in stopped.items()
+        Stop(other, cluster.workloads[other].replicas, why) for other, why in stopped.items()
     ]
     starts = workload in stopped or not program.replicas
     wait = Wait(list(stopped), [controller.name for controller in outcome.controllers])
@@ -294,8 +295,7 @@ def _is_released_by_restart(program: Program) -> bool:
 
     A claim without a template keeps its devices for as long as any pod uses it.
     """
-    entries = program.model_pod["spec"].get("resourceClaims", ())
-    return program.can_restart and all("resourceClaimName" not in entry for entry in entries)
+    return program.can_restart and not any(entry.claim for entry in program.model_pod.spec.claims)
 
 
 def still_busy(cluster: Snapshot, wait: Wait) -> Iterator[str]:
@@ -305,8 +305,7 @@ def still_busy(cluster: Snapshot, wait: Wait) -> Iterator[str]:
     would get only the controllers that are free already.
     """
     for key, pod in cluster.pods.items():
-        has_ended = pod.get("status", {}).get("phase") in ("Succeeded", "Failed")
-        if Workload.of(pod) in wait.stopped and not has_ended:
+        if pod.workload in wait.stopped and not pod.has_ended:
             yield f"The pod {key} has not ended"
     for controller in cluster.controllers:
         if controller.name in wait.devices and cluster.is_being_released(controller):
@@ -338,15 +337,16 @@ def notes(cluster: Snapshot, turn: Turn) -> Iterator[str]:
 
 
 def notes_on_tools(cluster: Snapshot, scaled: Sequence[Workload]) -> Iterator[str]:
-    """Yield one sentence for each tool that can undo a change to the replicas of some workloads."""
+    """Yield a note for each tool that can undo a change to the replicas of some workloads."""
     by_tool: dict[str, list[str]] = {}
     for workload in scaled:
         if manager := manager_of(cluster.workloads[workload]):
             by_tool.setdefault(manager.name, []).append(str(workload))
     for tool, names in by_tool.items():
         yield (
-            f"Leave replicas out of the manifest or the values of {' and '.join(names)}. Otherwise"
-            f" {tool} undoes the switch."
+            f"Leave replicas out of the rendered manifest of {' and '.join(names)}. Otherwise"
+            f" {tool} undoes the switch. If a chart has a default, set its value to null. Removing"
+            " the field can start a stopped workload once."
         )
 
 
@@ -356,8 +356,11 @@ def advice(cluster: Snapshot, found: Forecast, *, is_for_sleep: bool = False) ->
     `is_for_sleep` says that the user cannot play with the controllers that are on.
     """
     workload = found.program.workload
+    restart = workload.restart
+    if found.program.item is not None:
+        restart = " ".join((restart, *options_to_last(found.program.item)))
     if not cluster.can_stop(workload):
-        return workload.restart
+        return restart
     turn = to_restart(cluster, found)
     is_plain = turn.moves == [Restart(workload)] and not turn.unstoppable
-    return workload.restart if is_plain and not is_for_sleep else workload.switch
+    return restart if is_plain and not is_for_sleep else workload.switch

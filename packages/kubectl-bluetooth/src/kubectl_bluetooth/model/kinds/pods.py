@@ -131,6 +131,7 @@ class PodSpec(Scaffold):
     # The required node affinity. A node has to meet one of these terms, if there are any.
     node_affinity: tuple[NodeTerm, ...]
     tolerations: tuple[Toleration, ...]
+    runtime_class: str
     # False if the pod has a user namespace of its own.
     host_users: bool
     raw: Object = field(repr=False, compare=False)
@@ -149,6 +150,7 @@ class PodSpec(Scaffold):
             node_selector=at(spec, "nodeSelector"),
             node_affinity=tuple(map(NodeTerm.parse, terms)),
             tolerations=tuple(map(Toleration.parse, at(spec, "tolerations"))),
+            runtime_class=spec.get("runtimeClassName") or "",
             host_users=spec.get("hostUsers") is not False,
             raw=spec,
         )

@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from kubectl_bluetooth.cluster import read_cluster, rollout, turns
+from kubectl_bluetooth.cluster import outage, read_cluster, refresh, rollout, turns
 from kubectl_bluetooth.commands import switch
 from kubectl_bluetooth.commands.pair import next_step
 from kubectl_bluetooth.commands.unpair import command
@@ -53,6 +53,8 @@ def run(monkeypatch, capsys):
 
         monkeypatch.setattr(read_cluster, "read", kubectl.read)
         monkeypatch.setattr(read_cluster, "read_if_used", kubectl.read)
+        monkeypatch.setattr(refresh, "of_workloads", kubectl.read)
+        monkeypatch.setattr(outage, "INTERVAL", 0)
         monkeypatch.setattr(rollout, "follow", follow)
         monkeypatch.setattr(rollout, "INTERVAL", 0)
         refusal = ""
@@ -132,7 +134,7 @@ SWITCHES = {
     "a tool starts Kodi again at once": (home("red blue", **FILM, revived=["kodi"]), None, YES, "stop kodi", 3, "has started deployment games/kodi again"),
     "two replicas are recorded": (home("red", game=stopped(), kodi=App(has="red", replicas=2)), None, YES, "record kodi 2, stop kodi, start game 1", 0, ""),
     "an old record is removed": (home("red", game=stopped(), kodi=App(has="red", metadata={"annotations": {REPLICAS: "2"}})), None, YES, "record kodi None, stop kodi, start game 1", 0, ""),
-    "two replicas come back": (home("red blue", game=stopped(metadata={"annotations": {REPLICAS: "2"}})), None, {}, "start game 2", 0, ""),
+    "two replicas come back": (home("red blue", game=stopped(metadata={"annotations": {REPLICAS: "2"}})), None, {}, "start game 2, record game None", 0, ""),
     "only one of them has a pad": (home("red", game=stopped(metadata={"annotations": {REPLICAS: "2"}})), None, {}, "start game 1", 0, "1 of its 2 replicas"),
     "two rooms": (home("red blue:attic", game=stopped()), None, {}, "start game 1", 0, "any of these nodes"),
     "a claim with constraints": (home("red", game=stopped("2", claim={"constraints": [{}]})), None, {}, "start game 1", 0, "It is not known"),

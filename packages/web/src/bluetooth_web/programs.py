@@ -29,6 +29,7 @@ from kubectl_bluetooth.model.claims.selection import Selection
 from kubectl_bluetooth.model.diagnosis.checks import Diagnosis, Stage, diagnose
 from kubectl_bluetooth.model.diagnosis.rename_warning import broken_by_rename
 from kubectl_bluetooth.model.forecast.matching import wants
+from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
 from kubectl_bluetooth.model.managers import owner_of
 from kubectl_bluetooth.model.snapshot import Snapshot, annotations_of
 from kubectl_bluetooth.model.workloads import LABEL, RESTARTER, Workload
@@ -196,7 +197,11 @@ class _Reading:
         """
         item = self.workloads[workload]
         is_single = item["spec"]["replicas"] <= 1 and shared.REPLICAS not in annotations_of(item)
-        return "play" in self.rights[workload] and is_single and not owner_of(item)
+        return (
+            "play" in self.rights[workload]
+            and is_single
+            and not owner_of(WorkloadObject.parse(item))
+        )
 
 
 class Programs:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import time
 from collections.abc import Callable, Sequence
+from functools import partial
 
 from ..model.forecast import turn as steps
 from ..model.forecast.forecast import Forecast
@@ -22,14 +23,18 @@ from ..model.forecast.turn import (
     stopped_by,
 )
 from ..model.kinds.autoscalers import Autoscaler
+from ..model.kinds.pods import Pod
+from ..model.kinds.workloads import WorkloadObject
+from ..model.managers import options_to_last
 from ..model.programs import REPLICAS
-from ..model.snapshot import Snapshot, annotations_of
+from ..model.snapshot import Snapshot
 from ..model.text import readable
 from ..model.workloads import Workload
 from ..problem import UNFINISHED, Problem
 from ..terminal import Terminal
-from . import read_cluster, reservations, rollout
+from . import refresh, reservations, rollout
 from .kubectl import Kubectl, KubectlError, Object
+from .outage import outlast
 
 # The shortest time for which a command waits until the pods of the stopped workloads have ended.
 _STOP_TIMEOUT = 120  # seconds
@@ -99,62 +104,74 @@ def also_stopped(*turns: Turn) -> str:
 
 def run(
     kubectl: Kubectl, terminal: Terminal, now: Snapshot, moves: Sequence[Move], timeout: int = 0
-) -> Callable[[Object], bool]:
+) -> Callable[[Pod], bool]:
     """Carry out the steps, and return the function that tells new pods from the replaced pods.
 
-    Raises Problem if a step would delete volumes or a workload does not end, and KubectlError.
+    A call that fails during an outage is repeated. Raises Problem if a step would delete volumes or
+    a workload does not end, and KubectlError.
     """
     if (found := steps.refusal_of(now, moves)) and found.is_final:
         raise Problem(str(found), UNFINISHED)
+    timeout = max(timeout, _STOP_TIMEOUT)
+    records = {workload: item.annotations.get(REPLICAS) for workload, item in now.workloads.items()}
+
+    def write(call: Callable[..., object], *arguments: object) -> None:
+        outlast(terminal, time.monotonic() + timeout, partial(call, kubectl, *arguments))
+
+    def record(workload: Workload, replicas: int) -> None:
+        value = str(replicas) if replicas > 1 else None
+        if records[workload] != value:
+            write(_record, terminal, now.workloads[workload], value)
+            records[workload] = value
+
     replaced: set[str] = set()
     for move in moves:
         match move:
             case Stop(workload, replicas):
-                _remember(kubectl, terminal, now, workload, replicas)
-                _scale(kubectl, workload, 0)
+                record(workload, replicas)
+                write(_scale, workload, 0)
             case Reserve():
-                reservations.write(kubectl, move)
+                write(reservations.write, move)
             case Wait():
-                _wait(kubectl, terminal, move, max(timeout, _STOP_TIMEOUT))
-            case Start(workload, replicas):
-                _scale(kubectl, workload, replicas)
+                _wait(kubectl, terminal, now, move, timeout)
+            case Start(workload, replicas, earlier):
+                write(_scale, workload, replicas)
+                if replicas >= earlier:
+                    record(workload, 0)  # the user may scale it to another number from now on
             case Restart(workload):
-                own = (pod for pod in now.pods.values() if Workload.of(pod) == workload)
-                replaced |= {pod["metadata"]["uid"] for pod in own}
-                place = _in_namespace_of(kubectl, workload)
-                place.run("rollout", "restart", f"{workload.kind}/{workload.name}")
-    return lambda pod: pod["metadata"]["uid"] not in replaced
+                own = (pod for pod in now.pods.values() if pod.workload == workload)
+                replaced |= {pod.metadata.uid for pod in own}
+                write(_restart, now.workloads[workload])
+    return lambda pod: pod.metadata.uid not in replaced
 
 
-def _remember(
-    kubectl: Kubectl, terminal: Terminal, now: Snapshot, workload: Workload, replicas: int
-) -> None:
-    """Record on a workload how many replicas its next start has to get, unless that is one."""
-    value = str(replicas) if replicas > 1 else None
-    if annotations_of(now.workloads[workload]).get(REPLICAS) == value:
-        return
+def _record(kubectl: Kubectl, terminal: Terminal, item: WorkloadObject, value: str | None) -> None:
+    """Record on a workload how many replicas its next start has to get. None removes the record."""
+    patch = {"metadata": {"annotations": {REPLICAS: value}}}
     try:
-        _patch(kubectl, workload, {"metadata": {"annotations": {REPLICAS: value}}})
+        _patch(kubectl, item.workload, patch, *options_to_last(item))
     except KubectlError as error:
         if error.reason != "Forbidden":
             raise
-        terminal.say(
-            f"{workload} has {replicas} replicas. You may not record that number on it, so set it"
-            " again with kubectl scale after its next start."
-        )
+        if value is not None:
+            terminal.say(
+                f"{item.workload} has {value} replicas. You may not record that number on it, so"
+                " set it again with kubectl scale after its next start."
+            )
 
 
-def _wait(kubectl: Kubectl, terminal: Terminal, wait: Wait, timeout: int) -> None:
+def _wait(kubectl: Kubectl, terminal: Terminal, now: Snapshot, wait: Wait, timeout: int) -> None:
     """Wait until the stopped workloads have released their controllers, or raise Problem."""
     end = time.monotonic() + timeout
-    namespaces = [workload.namespace for workload in wait.stopped] or [kubectl.namespace]
+    claims = [found.claim for found in now.controllers if found.name in wait.devices]
     is_first_look = True
     said = set()
     while True:
-        now = read_cluster.read(kubectl, namespaces[-1])
-        for workload in revived(now, wait):
+        read = partial(refresh.of_workloads, kubectl, now, wait.stopped, claims)
+        fresh = outlast(terminal, end, read, is_read=True)
+        for workload in revived(fresh, wait):
             raise Problem(f"Something has started {workload} again.", UNFINISHED)
-        cause = readable(next(still_busy(now, wait), ""))
+        cause = readable(next(still_busy(fresh, wait), ""))
         if not cause:
             return
         if time.monotonic() >= end:
@@ -182,6 +199,11 @@ def _autoscalers(kubectl: Kubectl, namespace: str) -> list[Autoscaler]:
 def _scale(kubectl: Kubectl, workload: Workload, replicas: int, *more: str) -> None:
     place = _in_namespace_of(kubectl, workload)
     place.run("scale", _resource(workload), f"--replicas={replicas}", *more)
+
+
+def _restart(kubectl: Kubectl, item: WorkloadObject) -> None:
+    place = _in_namespace_of(kubectl, item.workload)
+    place.run("rollout", "restart", f"{item.workload.kind}/{item.name}", *options_to_last(item))
 
 
 def _patch(kubectl: Kubectl, workload: Workload, patch: Object, *more: str) -> None:

@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 
 from ..cluster import read_cluster, reservations, rollout, turns
-from ..cluster.kubectl import Kubectl, KubectlError, Object
+from ..cluster.kubectl import Kubectl, KubectlError
+from ..cluster.outage import outlast
 from ..cluster.workload_lookup import workload_and_devices
 from ..model.finding import Finding
 from ..model.forecast import handover
 from ..model.forecast.placement import command_to_keep
 from ..model.forecast.shortage import advice_without_missing
 from ..model.forecast.turn import Reserve, Restart, Start, Turn, notes, refusal_of, to_go_back
+from ..model.kinds.pods import Pod
+from ..model.kinds.workloads import WorkloadObject
 from ..model.players import vacancies
 from ..model.programs import allocated_to, our_claims, program_of
 from ..model.snapshot import Snapshot
@@ -45,7 +50,7 @@ def switch(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     item, more = workload_and_devices(kubectl, options.words[0], options.words[1:])
     if more:
         raise Problem("Name one workload. It gets the controllers that use has chosen.", USAGE)
-    workload = Workload.of(item)
+    workload = WorkloadObject.parse(item).workload
     now = read_cluster.read(kubectl, workload.namespace).with_workload(item)
     turn = _plan(kubectl, terminal, now, workload, force=options.force)
     planned = _reservations(now, turn)
@@ -126,7 +131,7 @@ def _reservations(now: Snapshot, turn: Turn) -> list[Reserve]:
 
 
 def _plays(
-    kubectl: Kubectl, terminal: Terminal, turn: Turn, is_new: Callable[[Object], bool], timeout: int
+    kubectl: Kubectl, terminal: Terminal, turn: Turn, is_new: Callable[[Pod], bool], timeout: int
 ) -> bool:
     """Wait until a workload runs, and return whether it has the promised controllers."""
     workload = turn.workload
@@ -136,7 +141,7 @@ def _plays(
     if not rollout.follow(kubectl, terminal, workload, is_new, timeout):
         return False
     # With several nodes, the scheduler can have chosen a node whose controllers are all off.
-    now = read_cluster.read(kubectl, workload.namespace)
+    now = _read_again(kubectl, terminal, workload, timeout)
     promised = {controller.name for controller in turn.outcome.controllers}
     missed = [found for found in now.controllers if found.name in promised and found.is_on]
     has = allocated_to(now, program_of(now, workload))
@@ -149,6 +154,12 @@ def _plays(
     return True
 
 
+def _read_again(kubectl: Kubectl, terminal: Terminal, workload: Workload, timeout: int) -> Snapshot:
+    """Read the cluster after the steps, even if the API server is away for up to `timeout`."""
+    read = partial(read_cluster.read, kubectl, workload.namespace)
+    return outlast(terminal, time.monotonic() + timeout, read, is_read=True)
+
+
 def _offer_way_back(kubectl: Kubectl, terminal: Terminal, turn: Turn, options: Options) -> None:
     """Offer to stop a workload that has not started, and to start the earlier workloads again."""
     moves = to_go_back(turn)
@@ -159,7 +170,11 @@ def _offer_way_back(kubectl: Kubectl, terminal: Terminal, turn: Turn, options: O
     if options.yes or not terminal.interactive or not terminal.confirm(question, ""):
         _print_way_back(terminal, turn)
         return
-    now = read_cluster.read(kubectl, turn.workload.namespace)
+    try:
+        now = _read_again(kubectl, terminal, turn.workload, options.timeout)
+    except KubectlError:
+        _print_way_back(terminal, turn)
+        raise
     if (refused := refusal_of(now, moves)) and refused.is_final:
         terminal.say(str(refused))
         _print_way_back(terminal, turn)

@@ -11,10 +11,11 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from ...cluster import read_cluster, rollout, turns
-from ...cluster.kubectl import Kubectl, KubectlError, Object
+from ...cluster.kubectl import Kubectl, KubectlError
 from ...model.forecast.forecast import Forecast, forecast
 from ...model.forecast.shortage import advice_without_missing
 from ...model.forecast.turn import advice, to_restart, to_stop_rivals
+from ...model.kinds.pods import Pod
 from ...model.objects import Peripheral
 from ...model.programs import Program, allocated_to, our_claims, programs
 from ...model.snapshot import Snapshot
@@ -46,7 +47,7 @@ class Restarts:
         # The workloads that the user has agreed to restart.
         self.agreed: Sequence[Forecast] = ()
         self._has_begun = False
-        self._is_new: dict[Workload, Callable[[Object], bool]] = {}
+        self._is_new: dict[Workload, Callable[[Pod], bool]] = {}
 
     def print_commands(self) -> None:
         """Print the command with which the user can restart each workload that has the device."""
@@ -106,7 +107,7 @@ class Restarts:
                 results.append(self._follow(program, is_new))
         return all(results) and len(self._is_new) == len(self.agreed)
 
-    def _follow(self, program: Program, is_new: Callable[[Object], bool]) -> bool:
+    def _follow(self, program: Program, is_new: Callable[[Pod], bool]) -> bool:
         if not forecast(self._after, program).needs_holders:
             return rollout.follow(self._kubectl, self._terminal, program.workload, is_new, _TIMEOUT)
         text = f"{program.workload} waits, because other workloads have the remaining controllers."

@@ -11,6 +11,7 @@ from ...cluster.kubectl import Kubectl, Object
 from ...cluster.read_cluster import TEMPLATES
 from ...model.claims import single_claim
 from ...model.claims.selection import FIXED_ORDER_ANNOTATION, NO_WAKE_PRESS_ANNOTATION, Selection
+from ...model.kinds.workloads import WorkloadObject
 from ...model.programs import (
     Program,
 )
@@ -89,6 +90,6 @@ def workload_changes(
     text = f"Change {workload}: {', '.join(parts) or 'mark it'}"
     yield text, partial(kubectl.run, "patch", *arguments)
     if "template" in spec:
-        for pod in rollout.pods_not_replaced(now, item):
+        for pod in rollout.pods_not_replaced(now, WorkloadObject.parse(item)):
             text = f"Delete the pod {pod}, which the StatefulSet would not replace"
             yield text, partial(kubectl.delete, "pod", pod)

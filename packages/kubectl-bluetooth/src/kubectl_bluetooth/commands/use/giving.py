@@ -10,6 +10,7 @@ from ...model.claims.selection import Selection
 from ...model.diagnosis.mount_collisions import Collision
 from ...model.forecast.forecast import Forecast
 from ...model.forecast.turn import Move, Stop
+from ...model.kinds.pods import Pod
 from ...model.programs import (
     Program,
 )
@@ -171,8 +172,8 @@ def _follow(
     names = goal.template["metadata"]["name"], goal.container["name"]
     old = {pod["metadata"]["uid"] for pod in old_pods}
 
-    def is_new(pod: Object) -> bool:
-        return pod["metadata"]["uid"] not in old and rollout.has_template(*names, removed, pod)
+    def is_new(pod: Pod) -> bool:
+        return pod.metadata.uid not in old and rollout.has_template(*names, removed, pod)
 
     if not rollout.follow(kubectl, terminal, workload, is_new, timeout):
         text = "It has not started with its controllers. The change stays; this takes it back:"

@@ -12,6 +12,7 @@ from ...model.diagnosis import mount_collisions, privilege
 from ...model.diagnosis.mount_collisions import Collision
 from ...model.kinds.claims import Template
 from ...model.kinds.pods import Container, PodSpec
+from ...model.kinds.workloads import WorkloadObject
 from ...model.managers import is_of_helm
 from ...model.objects import GROUP, Peripheral
 from ...model.pod_containers import running_containers
@@ -148,7 +149,7 @@ def _is_for_annotation(kubectl: Kubectl, item: Object) -> bool:
     for pod annotations. The admission policy of claim-by-annotation must be installed too, because
     the annotation has no effect without it.
     """
-    if not is_of_helm(item):
+    if not is_of_helm(WorkloadObject.parse(item)):
         return False
     try:
         kubectl.get("mutatingadmissionpolicybindings", f"claim.{GROUP}")

@@ -8,6 +8,7 @@ from ...cluster.kubectl import Object
 from ...model.claims.hidraw_parameters import HIDRAW, WARNINGS, WHICH_DEVICES
 from ...model.claims.selection import Selection
 from ...model.forecast.matching import can_get
+from ...model.kinds.claims import Devices
 from ...model.objects import GROUP
 from ...model.programs import class_specs
 from ...model.snapshot import Snapshot, devices_of
@@ -45,7 +46,9 @@ def notes(now: Snapshot, template: Object) -> Iterator[str]:
         yield "The parameter axes of the DeviceClass does not apply, because hidraw has no filter."
     capable = (controller for controller in now.controllers if controller.attributes.get(HIDRAW))
     # There are no slices if the user may not read them.
-    if now.slices and not any(can_get(now, devices, controller) for controller in capable):
+    if now.slices and not any(
+        can_get(now, Devices.parse(devices), controller) for controller in capable
+    ):
         yield (
             "None of the selected controllers has the attribute hidraw, so the pod gets only their"
             f" device files in /dev/input. {WHICH_DEVICES}"

@@ -17,6 +17,7 @@ from ...model.diagnosis import mount_collisions
 from ...model.diagnosis.input_reader import is_privileged
 from ...model.diagnosis.mount_collisions import Collision
 from ...model.kinds.pods import Mount, PodSpec, Volume
+from ...model.kinds.workloads import WorkloadObject
 from ...model.managers import source_of
 from ...model.objects import GROUP
 from ...model.pod_containers import containers_of, in_their_lists, running_containers
@@ -53,7 +54,7 @@ def removable(
     only the claim's udev entries. `is_requested` stands for --remove-mounts, with which a pod that
     creates input devices loses its mount too.
     """
-    source = source_of(item)
+    source = source_of(WorkloadObject.parse(item))
     unremovable = [
         collision
         for collision in found

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from ...cluster.kubectl import Object
 from ...model.claims.selection import SWITCHED_ON
 from ...model.forecast.matching import can_get
+from ...model.kinds.claims import Devices
 from ...model.objects import address_of
 from ...model.snapshot import Snapshot, devices_of
 
@@ -24,7 +25,8 @@ def notes(now: Snapshot, template: Object) -> Iterator[str]:
     gamepads = [
         controller
         for controller in now.controllers
-        if controller.attributes.get("inputKind") == "gamepad" and can_get(now, devices, controller)
+        if controller.attributes.get("inputKind") == "gamepad"
+        and can_get(now, Devices.parse(devices), controller)
     ]
     for gamepad in gamepads:
         if len(gamepads) > 1 and not gamepad.attributes.get("commonLayout"):

@@ -14,8 +14,9 @@ from ...model.finding import Finding
 from ...model.forecast.forecast import Forecast
 from ...model.forecast.handover import forecast_with_handover
 from ...model.forecast.turn import Move, Stop, notes_on_tools, stopped_by, to_play, to_stop_rivals
-from ...model.kinds.claims import DeviceClass
+from ...model.kinds.claims import DeviceClass, Devices
 from ...model.programs import Program
+from ...model.replacement import holdup
 from ...model.snapshot import Snapshot, devices_of
 from ...model.text import readable
 from ...model.volumes import volume_loss
@@ -34,7 +35,8 @@ def forecast_with(now: Snapshot, program: Program, template: Object) -> Forecast
     """Forecast the next start of a workload with a claim from `template`."""
     default = DeviceClass.parse(single_claim.device_class())
     classes = {default.name: default, **now.classes}
-    return forecast_with_handover(replace(now, classes=classes), program, devices_of(template))
+    devices = Devices.parse(devices_of(template))
+    return forecast_with_handover(replace(now, classes=classes), program, devices)
 
 
 def check(
@@ -58,6 +60,10 @@ def check(
         is_running = any(pod.get("status", {}).get("phase") == "Running" for pod in program.pods)
         text = f"Its next pod would not start. {found.obstacle.text}"
         raise _refusal(replace(found.obstacle, text=text) if is_running else found.obstacle)
+    if restarts and program.item is not None and program.item.strategy.partition:
+        held = holdup(program.item, program.pods)
+        if program.replicas and held is not None:
+            raise _refusal(held.finding)
     is_in_need = not found.doubt and (found.needs_holders or found.lacks_controller_that_is_on)
     if found.doubt:
         terminal.say(found.doubt)

@@ -78,7 +78,7 @@ def notes(now: Snapshot, program: Program, goal: Goal) -> Iterator[str]:
     yield from mount_removal.other_ways_to_input(goal.container)
     if goal.variables.get(SDL, "") not in ("", SDL.container_in(program.item)):
         yield environment.SHORT_NOTE
-    if manager := manager_of(item):
+    if manager := manager_of(WorkloadObject.parse(item)):
         yield _ABOUT_MANAGER[manager.kind].format(tool=manager.name)
     selection = Selection.of(goal.template)
     if selection.end_after and len(selection.named) + selection.players > 1:

@@ -10,6 +10,7 @@ from ...cluster.kubectl import Kubectl, Object
 from ...model.forecast import handover
 from ...model.forecast.forecast import Forecast
 from ...model.forecast.turn import Reserve
+from ...model.kinds.claims import Devices
 from ...model.programs import Program
 from ...model.snapshot import Controller, Snapshot
 from ...model.text import readable
@@ -44,7 +45,7 @@ def steps_to_release(
 ) -> list[Step]:
     """Return the steps that free the keyboards which the claim `instead` does not ask for."""
     planned = []
-    for entry in handover.releases(now, program, instead):
+    for entry in handover.releases(now, program, Devices.parse(instead)):
         if isinstance(entry, str):
             terminal.say(readable(entry))
         else:

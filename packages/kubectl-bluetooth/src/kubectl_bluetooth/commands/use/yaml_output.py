@@ -11,6 +11,7 @@ from ...model.claims import single_claim
 from ...model.claims.selection import Selection
 from ...model.diagnosis import mount_collisions
 from ...model.diagnosis.input_reader import is_privileged
+from ...model.kinds.workloads import WorkloadObject
 from ...model.managers import source_of
 from ...model.ownership import about_node_keyboard
 from ...model.programs import (
@@ -73,6 +74,6 @@ def _print_yaml(kubectl: Kubectl, terminal: Terminal, goal: Goal) -> None:
     if goal.collisions:
         for line in (
             *goal.collisions,
-            mount_collisions.what_to_edit(goal.collisions, source_of(item)),
+            mount_collisions.what_to_edit(goal.collisions, source_of(WorkloadObject.parse(item))),
         ):
             print(f"# {readable(str(line))}")

@@ -85,6 +85,8 @@ class WorkloadObject(Resource, Scaffold):
     kind: str
     # `spec.replicas`, or 0 for a DaemonSet.
     replicas: int
+    # The `matchLabels` of its selector.
+    selector: Mapping[str, str]
     template: Pod
     strategy: Strategy
     is_paused: bool
@@ -110,6 +112,7 @@ class WorkloadObject(Resource, Scaffold):
             metadata=Metadata.parse(item),
             kind=item.get("kind", ""),
             replicas=spec.get("replicas", 0),
+            selector=at(spec, "selector", "matchLabels"),
             template=Pod.parse(at(spec, "template")),
             strategy=Strategy.parse(spec),
             is_paused=bool(spec.get("paused")),

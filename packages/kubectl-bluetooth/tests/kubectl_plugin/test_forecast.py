@@ -5,6 +5,7 @@ import re
 import pytest
 from kubectl_bluetooth.commands.doctor.workloads import findings
 from kubectl_bluetooth.model.diagnosis.checks import diagnose
+from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
 from kubectl_bluetooth.model.managers import manager_of, source_of
 from kubectl_bluetooth.model.programs import program_of
 
@@ -231,7 +232,8 @@ def test_a_restart_helps_only_with_the_pads_that_it_concerns():
 
 
 def writer(manager, operation="Apply", field="f:containers"):
-    entry = {"manager": manager, "operation": operation, "fieldsV1": {"f:spec": {field: {}}}}
+    fields = {"f:spec": {"f:template": {"f:spec": {field: {}}}}}
+    entry = {"manager": manager, "operation": operation, "fieldsV1": fields}
     return {"managedFields": [entry]}
 
 
@@ -254,5 +256,6 @@ MANAGERS = {
 
 @pytest.mark.parametrize(("metadata", "kind", "has_source"), MANAGERS.values(), ids=MANAGERS)
 def test_which_tool_manages_a_workload(metadata, kind, has_source):
-    manager = manager_of({"metadata": metadata})
-    assert (manager and manager.kind, bool(source_of({"metadata": metadata}))) == (kind, has_source)
+    item = WorkloadObject.parse({"metadata": metadata})
+    manager = manager_of(item)
+    assert (manager and manager.kind, bool(source_of(item))) == (kind, has_source)

@@ -627,7 +627,7 @@ def test_end_after_ends_the_game_whose_pad_is_off_and_a_pod_that_then_waits_is_n
     running(den, "--end-after=1s")
     den.publish(off="hand", taints=[NO_INPUT_NODE | {"value": "toleration-expired"}])
     diagnosis(den, "warning", "Pending. hand .* is off.*Press a button")
-    assert "loses the earlier option --end-after 1s" in den.plugin(
+    assert "keeps the earlier options: --end-after 1s." in den.plugin(
         "use", "game", "--dry-run", "--force"
     )
     den.publish(on="hand")

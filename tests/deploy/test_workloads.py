@@ -277,7 +277,7 @@ def test_the_annotation_can_name_a_sidecar_but_no_init_container_that_ends(home,
     assert [found["name"] for found in containers if found["resources"].get("claims")] == [holder]
 
 
-def test_use_hidraw_overrides_a_narrow_class_until_a_use_without_it(home):
+def test_use_hidraw_overrides_a_narrow_class_until_the_options_are_reset(home):
     narrow = {"inputs": ["joystick"], "axes": {"ABS_X": {"flat": 8}}, "feedback": []}
     spec = {"config": [{"opaque": {"driver": DRIVER, "parameters": narrow}}]}
     head = {"apiVersion": "resource.k8s.io/v1", "kind": "DeviceClass"}
@@ -299,7 +299,8 @@ def test_use_hidraw_overrides_a_narrow_class_until_a_use_without_it(home):
         assert given.inputs >= {"joystick", "accelerometer", "touchpad"}
         assert ("hidraw" in given.discovery, given.feedback, given.axes) == (True, {"rumble"}, {})
         assert "Nothing has to be changed." in use("--hidraw")
-        assert "Without --hidraw it loses" in use("--dry-run")
+        assert "Nothing has to be changed." in use()
+        assert "drops the earlier options: --hidraw." in use("--reset-options", "--dry-run")
         home.plugin("use", "deployment/game", "--undo")
         assert home.items("resourceclaimtemplates") == []
     finally:

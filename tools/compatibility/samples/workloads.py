@@ -118,11 +118,11 @@ def write(folder: Path) -> None:
         write_json(folder, name, run_use([case.workload], case.options))
 
 
-def run_use(objects: Iterable[Object], options: Options) -> list[Object]:
+def run_use(objects: Iterable[Object], options: Options, terminal: Any = None) -> list[Object]:
     """Run `kubectl bluetooth use` in a namespace with these objects, and return them afterwards."""
     kubectl = _MemoryKubectl(objects)
     with mock.patch.object(rollout, "follow", return_value=True):
-        use(kubectl, mock.Mock(), options)
+        use(kubectl, terminal or mock.Mock(), options)
     return kubectl.objects
 
 

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shlex
 import subprocess
 import sys
 from functools import partial
@@ -261,6 +262,21 @@ def test_beside_a_gpu_the_printed_patch_works_with_kustomize_and_use_says_what_a
         [{"name": "gpu"}, {"name": "bluetooth"}],
     ]
     assert "takes the controllers away" in home.plugin("use", "game", "--dry-run")
+
+
+def test_use_changes_nothing_until_the_user_has_chosen_between_a_game_and_its_vpn(home):
+    vpn = {"name": "vpn", "image": "x", "securityContext": {"privileged": True}}
+    home.apply(workload("arcade", containers=[vpn, {"name": "retroarch", "image": "x"}]))
+    home.publish(on="hand")
+    (before,) = home.items("deployments")
+    said = home.plugin("use", "arcade", "--players=2", "--force", status=3)
+    assert home.items("deployments")[0]["spec"] == before["spec"]
+    assert home.items("resourceclaimtemplates") == []
+    for_game, for_vpn = re.findall("kubectl bluetooth (use .*)", said)
+    assert "--players 2 --force --container vpn" in for_vpn
+    assert "privileged" not in home.plugin(*shlex.split(for_game))
+    home.wait_for("hand")
+    assert "The container retroarch gets" in home.plugin("use", "arcade", "--players=3")
 
 
 @NEEDS_POLICY

@@ -16,6 +16,7 @@ from kubectl_bluetooth.cluster.stored_keys import Objects
 from kubectl_bluetooth.commands.keys.restore_plan import Restore
 from kubectl_bluetooth.model import objects
 from kubectl_bluetooth.model.claims.selection import Selection
+from kubectl_bluetooth.model.kinds.claims import Template
 from uinputrelay import ReservedNumber
 from uinputrelay import _protocol as protocol
 from uinputrelay._handover.memory_file import memory_file
@@ -133,7 +134,8 @@ def test_a_restore_allows_the_cable_of_an_unedited_peripheral_and_says_so(stored
 
 @for_each("cdi-hidraw")
 def test_the_option_of_use_is_read_back_from_its_template(stored) -> None:
-    assert Selection.of(stored.json("use-hidraw")[1]) == Selection(players=2, hidraw=True)
+    template = Template.parse(stored.json("use-hidraw")[1])
+    assert Selection.of(template) == Selection(players=2, hidraw=True)
 
 
 @for_each("peripheral.json")

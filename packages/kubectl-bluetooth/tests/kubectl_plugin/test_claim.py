@@ -53,7 +53,7 @@ def claim(monkeypatch, capsys):
 @pytest.mark.parametrize("kind", KINDS)
 def test_the_claim_for_a_device_has_the_parameters_of_use_and_selects_by_address(claim, kind):
     printed = claim("Red", kind)
-    of_use = template_with(Peripheral.parse(device(kind)), by_name=False)
+    of_use = template_with(Peripheral.parse(device(kind)), by_name=False).raw
     assert parameters_in(printed) == parameters_in(of_use)
     (request,) = devices_in(printed)["requests"]
     assert request == devices_in(of_use)["requests"][0] | {"name": "controller"}
@@ -73,7 +73,7 @@ def test_the_claim_for_a_device_has_the_parameters_of_use_and_selects_by_address
     ],
 )
 def test_a_preset_gives_the_very_claim_of_use(claim, words, selected):
-    assert devices_in(claim(f"{words} -n games")) == devices_in(template_with(**selected))
+    assert devices_in(claim(f"{words} -n games")) == devices_in(template_with(**selected).raw)
 
 
 def test_the_preset_reader_gives_all_input_of_a_gamepad(claim):
@@ -102,4 +102,6 @@ def test_the_sample_game_has_the_parameters_of_use():
     device_class = yaml.safe_load((sample / "deviceclass.yaml").read_text())
     (of_class,) = device_class["spec"]["config"]
     (of_claim,) = parameters_in(yaml.safe_load((sample / "claim.yaml").read_text()))
-    assert [of_class["opaque"]["parameters"] | of_claim] == parameters_in(template_with(players=4))
+    assert [of_class["opaque"]["parameters"] | of_claim] == parameters_in(
+        template_with(players=4).raw
+    )

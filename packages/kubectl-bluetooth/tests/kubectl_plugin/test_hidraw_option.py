@@ -10,7 +10,6 @@ from kubectl_bluetooth.commands.use import command, hidraw_option
 from kubectl_bluetooth.model.claims.printed_claim import for_device, with_parameters
 from kubectl_bluetooth.model.claims.selection import Selection
 from kubectl_bluetooth.model.claims.selector_mismatch import ATTRIBUTES, fits
-from kubectl_bluetooth.model.claims.template import template
 from kubectl_bluetooth.model.snapshot import Snapshot, devices_of
 from kubectl_bluetooth.problem import USAGE, Problem
 
@@ -50,8 +49,8 @@ def slices(*devices):
     ],
 )
 def test_only_gamepads_get_the_word_and_only_with_the_option(requirements, with_word):
-    before = blocks(with_hidraw(hidraw=False, **requirements))
-    after = blocks(with_hidraw(**requirements))
+    before = blocks(with_hidraw(hidraw=False, **requirements).raw)
+    after = blocks(with_hidraw(**requirements).raw)
     assert "hidraw" not in str(before)
     assert [name for name in after if after[name] != before[name]] == with_word
     for name in with_word:
@@ -84,7 +83,7 @@ def test_the_option_is_refused_without_a_gamepad_for_a_game(preset, requirements
 def test_the_option_is_refused_where_no_controller_is_given(option):
     with pytest.raises(Problem, match="needs only the workload"):
         command.use(
-            Mock(),
+            RecordedKubectl({"get deployments": {}}),
             Mock(),
             command.Options("deployment/game", Selection(hidraw=True), **{option: True}),
         )
@@ -121,7 +120,7 @@ def test_the_option_is_read_back():
     before = Selection.of(with_hidraw(players=2))
     after = replace(before, hidraw=False)
     assert before.command(GAME).endswith("--players 2 --hidraw")
-    assert after == Selection.of(template(GAME, Selection(players=2)))
+    assert after == Selection.of(template_with(players=2))
 
 
 @pytest.mark.parametrize("words", [PAD.address, "--players 2"])

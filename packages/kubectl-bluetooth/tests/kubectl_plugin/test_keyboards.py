@@ -12,6 +12,7 @@ from kubectl_bluetooth.commands.doctor import devices, workloads
 from kubectl_bluetooth.commands.pair import next_step
 from kubectl_bluetooth.commands.test import command as test_command
 from kubectl_bluetooth.commands.use import command
+from kubectl_bluetooth.model.claims.selection import Selection
 from kubectl_bluetooth.model.objects import PERIPHERALS
 from kubectl_bluetooth.problem import Problem
 
@@ -98,8 +99,10 @@ def run(monkeypatch, capsys):
     return run
 
 
-def use(*devices, **options):
-    return command.Options("deployment/game", devices, **options)
+def use(*devices, players=0, preset="", hidraw=False, **options):
+    return command.Options(
+        "deployment/game", Selection(devices, players, preset, hidraw=hidraw), **options
+    )
 
 
 SWITCH = switch.Options(["deployment/game"], yes=True)

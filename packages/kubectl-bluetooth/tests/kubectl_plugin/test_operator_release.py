@@ -5,7 +5,8 @@ from unittest.mock import Mock
 
 import pytest
 from kubectl_bluetooth.commands.doctor import page
-from kubectl_bluetooth.commands.use import command
+from kubectl_bluetooth.commands.use import remarks
+from kubectl_bluetooth.commands.use.goal import Goal
 from kubectl_bluetooth.model.kinds.pods import Pod
 from kubectl_bluetooth.model.operator_release import too_old
 from kubectl_bluetooth.model.programs import program_of
@@ -54,11 +55,11 @@ def test_other_pods_say_nothing_about_the_operator():
 def test_use_says_it_below_its_plan():
     cluster = household("red", game=stopped())
     program = program_of(cluster, GAME)
-    (container,) = program.item["spec"]["template"]["spec"]["containers"]
-    goal = command._Goal(program.item, program.templates[0], container, False, (), {}, ())
+    (container,) = program.item.template.spec.containers
+    goal = Goal(program.item, program.templates[0], container, False, (), {}, ())
     pod = operator("bluetooth-operator:0.4.0")
     cluster = replace(cluster, pods={"bluetooth-system/operator": pod})
-    assert too_old([pod]) in command._notes(cluster, program, goal)
+    assert too_old([pod]) in remarks.notes(cluster, program, goal)
 
 
 def test_doctor_reports_a_policy_of_the_page_that_lacks_its_limits():

@@ -14,7 +14,8 @@ from kubectl_bluetooth.model.snapshot import devices_of
 from kubectl_bluetooth.model.variables import SDL
 
 from .conftest import RecordedKubectl, refused
-from .test_diagnosis import GAME, PAD, TV, UDEV, cluster_with, workload_with
+from .household import GAME
+from .test_diagnosis import PAD, TV, UDEV, cluster_with, workload_with
 
 PRIVILEGED = {"securityContext": {"privileged": True}}
 ON = {"name": HIDAPI, "value": "1"}
@@ -30,7 +31,8 @@ ON = {"name": HIDAPI, "value": "1"}
 )
 def test_a_value_from_a_config_map_belongs_to_the_user(answer, is_set):
     item = workload_with(envFrom=[{"prefix": "SDL_JOYSTICK_", "configMapRef": {"name": "sdl"}}])
-    (container,) = item["spec"]["template"]["spec"]["containers"]
+    item = WorkloadObject.parse(item)
+    (container,) = item.template.spec.containers
     kubectl = RecordedKubectl({"get configmaps sdl": answer})
     assert environment.is_set_by_user(kubectl, item, container, SDL) == is_set
 

@@ -9,6 +9,7 @@ from kubectl_bluetooth.commands.pair import next_step
 from kubectl_bluetooth.commands.unpair import command
 from kubectl_bluetooth.commands.use import node_choice, preflight
 from kubectl_bluetooth.model.diagnosis.waiting import unscheduled
+from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
 from kubectl_bluetooth.model.objects import Peripheral
 from kubectl_bluetooth.model.programs import REPLICAS, our_claims, programs
 from kubectl_bluetooth.problem import Problem
@@ -257,7 +258,10 @@ def test_use(run, case):
     check(run(make, answers, using), *expected)
 
 
-REQUIRED = {"affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {}}}}
+ANY_NODE = {"nodeSelectorTerms": [{"matchExpressions": [{"key": "x", "operator": "DoesNotExist"}]}]}
+REQUIRED = {
+    "affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": ANY_NODE}}
+}
 NODES = {
     "one room has pads": (household("red tv:attic", game=App(has="red")), ""),
     "it runs in the attic": (household("red blue:attic", game=App(has="blue")), "attic"),
@@ -277,7 +281,7 @@ def test_on_which_node_use_offers_to_keep_a_game(cluster, node):
 def test_undo_removes_only_the_selector_that_use_has_set(selected, is_removed):
     item = node_choice.keeping(household("red"), "den")
     item["spec"]["template"]["spec"]["nodeSelector"]["kubernetes.io/hostname"] = selected
-    patch = node_choice.releasing(item)
+    patch = node_choice.releasing(WorkloadObject.parse(item))
     assert patch["metadata"] == {"annotations": {node_choice.KEPT_ON: None}}
     assert ("spec" in patch) is is_removed
 

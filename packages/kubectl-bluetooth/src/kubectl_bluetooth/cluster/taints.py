@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 
 from ..model.claims import single_claim, tolerations
+from ..model.kinds.claims import Template
 from .kubectl import Kubectl, KubectlError
 
 
@@ -34,4 +35,4 @@ def has_taints(kubectl: Kubectl, namespace: str) -> bool | None:
         if error.reason != "Forbidden":
             raise
         return None
-    return tolerations.are_stored(json.loads(stored))
+    return tolerations.are_stored(Template.parse(json.loads(stored)).devices)

@@ -109,7 +109,7 @@ def without_tolerations(
         program
         for program in programs(cluster)
         if program.templates and program.item is not None
-        if not tolerations.are_stored(program.templates[0])
+        if not tolerations.are_stored(program.templates[0].devices)
         or not tolerations.are_allocated(cluster, program)
     ]
     if not damaged or not has_taints(damaged[0].workload.namespace):

@@ -11,24 +11,17 @@ from ...cluster.kubectl import Kubectl, Object
 from ...cluster.read_cluster import TEMPLATES
 from ...model.claims import single_claim
 from ...model.claims.selection import FIXED_ORDER_ANNOTATION, NO_WAKE_PRESS_ANNOTATION, Selection
+from ...model.kinds.claims import Template
 from ...model.kinds.workloads import WorkloadObject
-from ...model.programs import (
-    Program,
-)
-from ...model.snapshot import Snapshot, key_of
-from ...model.workloads import (
-    CLAIM_ANNOTATION,
-    CONTAINER_ANNOTATION,
-    Workload,
-)
+from ...model.programs import Program
+from ...model.snapshot import Snapshot
+from ...model.workloads import CLAIM_ANNOTATION, CONTAINER_ANNOTATION
 from ...terminal.steps import Step
-from . import (
-    workload_patch,
-)
+from . import workload_patch
 
 
 def creations(
-    kubectl: Kubectl, now: Snapshot, program: Program, wanted: Object, device_class: str
+    kubectl: Kubectl, now: Snapshot, program: Program, wanted: Template, device_class: str
 ) -> Iterator[Step]:
     """Yield the steps that create the default DeviceClass and the claim template, if missing.
 
@@ -40,15 +33,15 @@ def creations(
             f"Create the DeviceClass {device_class}",
             partial(kubectl.create, single_claim.device_class()),
         )
-    name = wanted["metadata"]["name"]
-    marks = wanted["metadata"]["annotations"]
+    name = wanted.name
+    marks = dict(wanted.annotations)
     container = marks.get(CONTAINER_ANNOTATION)
-    if key_of(wanted) not in now.templates:
-        yield f"Create the ResourceClaimTemplate {name}", partial(kubectl.create, wanted)
+    if wanted.key not in now.templates:
+        yield f"Create the ResourceClaimTemplate {name}", partial(kubectl.create, wanted.raw)
     elif (
-        program.templates[:1] != [now.templates[key_of(wanted)]]
+        [found.key for found in program.templates[:1]] != [wanted.key]
         or (container or "") != program.stated_container
-        or Selection.of(wanted).settings != Selection.of(now.templates[key_of(wanted)]).settings
+        or Selection.of(wanted).settings != Selection.of(now.templates[wanted.key]).settings
     ):
         removed = dict.fromkeys(
             (CONTAINER_ANNOTATION, FIXED_ORDER_ANNOTATION, NO_WAKE_PRESS_ANNOTATION)
@@ -62,7 +55,7 @@ def creations(
 def workload_changes(
     kubectl: Kubectl,
     now: Snapshot,
-    item: Object,
+    item: WorkloadObject,
     change: Object,
     *phrases: str,
     of_claims: str,
@@ -74,7 +67,7 @@ def workload_changes(
     """
     if not change:
         return
-    workload = Workload.of(item)
+    workload = item.workload
     spec = change.get("spec", {})
     annotations = spec.get("template", {}).get("metadata", {}).get("annotations", {})
     parts = [phrase for phrase in phrases if phrase]
@@ -90,6 +83,6 @@ def workload_changes(
     text = f"Change {workload}: {', '.join(parts) or 'mark it'}"
     yield text, partial(kubectl.run, "patch", *arguments)
     if "template" in spec:
-        for pod in rollout.pods_not_replaced(now, WorkloadObject.parse(item)):
+        for pod in rollout.pods_not_replaced(now, item):
             text = f"Delete the pod {pod}, which the StatefulSet would not replace"
             yield text, partial(kubectl.delete, "pod", pod)

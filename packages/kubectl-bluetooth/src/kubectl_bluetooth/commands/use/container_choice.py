@@ -1,46 +1,63 @@
-"""Chooses the container of a workload that gets the controllers."""
+"""Chooses the container of a workload that gets the controllers, or asks the user."""
 
 from __future__ import annotations
 
-from ...cluster.kubectl import Object
-from ...model.diagnosis.input_reader import guess_reader
-from ...model.pod_containers import containers_of
+from ...model.diagnosis.input_reader import Signs, agreed_reader, candidates
+from ...model.kinds.workloads import WorkloadObject
 from ...model.programs import DEFAULT_CONTAINER
-from ...model.snapshot import annotations_of
-from ...model.workloads import CONTAINER_ANNOTATION, OWN_CLAIM, Workload
-from ...problem import USAGE, Problem
+from ...model.workloads import CONTAINER_ANNOTATION, OWN_CLAIM
+from ...problem import UNFINISHED, USAGE, Problem
+from ...terminal import Terminal
+from .options import Options
 
 
-def container_of(item: Object, wanted: str, stated_before: str = "") -> Object:
-    """Choose the container of a workload that gets the claim for controllers, and return it.
+def container_of(item: WorkloadObject, wanted: str, stated_before: str = "") -> str:
+    """Return the name of the container that gets the claim, or an empty string if it is not clear.
 
     The first of these that exists is chosen: the container `wanted`, the container that the pods'
     annotation names or that already uses the claim, the container `stated_before` from an earlier
-    `use --container`, kubectl's default container, and the container that probably reads the input.
+    `use --container`, kubectl's default container, and the container on which the evidence agrees.
     Raises Problem if `wanted` is given and does not exist.
     """
-    pod = item["spec"]["template"]
-    containers = {container["name"]: container for container in containers_of(item)}
-    if wanted and wanted not in containers:
-        names = ", ".join(containers)
-        raise Problem(f"There is no container {wanted}. These exist: {names}.", USAGE)
-    annotations = annotations_of(pod)
+    pod = item.template
+    names = [container.name for container in pod.spec.running_containers]
+    if wanted and wanted not in names:
+        raise Problem(f"There is no container {wanted}. These exist: {', '.join(names)}.", USAGE)
     preferred = (
         wanted,
-        annotations.get(CONTAINER_ANNOTATION),
-        *(name for name, container in containers.items() if OWN_CLAIM in claim_names(container)),
+        pod.annotations.get(CONTAINER_ANNOTATION, ""),
+        *(container.name for container in pod.spec.containers_with(OWN_CLAIM)),
         stated_before,
-        annotations.get(DEFAULT_CONTAINER),
-        guess_reader(Workload.of(item), pod["spec"]),
+        pod.annotations.get(DEFAULT_CONTAINER, ""),
+        agreed_reader(item.workload, pod.spec),
     )
-    return dict(next(containers[name] for name in preferred if name in containers))
+    return next((name for name in preferred if name in names), "")
 
 
-def claims_of_container(container: Object) -> list[Object]:
-    """Return the entries in `resources.claims` of a container."""
-    return list(container.get("resources", {}).get("claims", ()))
+def ask(terminal: Terminal, item: WorkloadObject, options: Options) -> str:
+    """Ask which container gets the controllers, and return its name.
+
+    Raises Problem if the user chooses none. Without a terminal, it has the command for each.
+    """
+    signs = candidates(item.workload, item.template.spec)
+    names = list(signs)
+    unclear = f"It is not clear which container of {item.workload} reads the input."
+    if not terminal.interactive:
+        commands = (f"    {options.command(item.workload, name)}" for name in names)
+        text = f"{unclear} Nothing was changed. Run one of these commands:"
+        raise Problem("\n".join((text, *commands)), UNFINISHED)
+    terminal.say(unclear)
+    numbered = {str(number): name for number, name in enumerate(names, 1)}
+    for number, name in numbered.items():
+        terminal.say(f"  {number}. {name}{_described(signs[name])}")
+    answer = terminal.ask("Which one gets the controllers? Type its number or its name:")
+    if answer in names or answer in numbered:
+        return answer if answer in names else numbered[answer]
+    mistake = f'"{answer}" is not one of these containers. ' if answer else ""
+    raise Problem(f"{mistake}Nothing was changed.", UNFINISHED)
 
 
-def claim_names(container: Object) -> list[str]:
-    """Return the names of the claims that a container lists in `resources.claims`."""
-    return [claim["name"] for claim in claims_of_container(container)]
+def _described(signs: Signs) -> str:
+    facts = {"mounts input devices": signs.reaches_input, "has a GPU": signs.has_gpu}
+    text = " and ".join(fact for fact, is_true in facts.items() if is_true)
+    return f", which {text}" if text else ""

@@ -12,6 +12,7 @@ from dataclasses import replace
 
 from ...model.claims.selection import RESET, Selection
 from ...model.claims.template import template
+from ...model.kinds.claims import Template
 from ...model.objects import Peripheral
 from ...model.programs import Program
 from .options import Options
@@ -33,7 +34,9 @@ def kept(
     if options.reset_options:
         return options.selection, [f"It drops the earlier options: {_text(before, unnamed)}."]
     merged = replace(options.selection, **{name: getattr(before, name) for name in unnamed})
-    effective = Selection.of(template(program.workload, merged, controllers)).settings
+    effective = Selection.of(
+        Template.parse(template(program.workload, merged, controllers))
+    ).settings
     useless = [name for name in unnamed if name in _FOR_GAMEPADS and name not in effective]
     staying = [name for name in unnamed if name not in useless]
     lines = []

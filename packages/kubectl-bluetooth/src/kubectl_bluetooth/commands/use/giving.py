@@ -11,13 +11,8 @@ from ...model.diagnosis.mount_collisions import Collision
 from ...model.forecast.forecast import Forecast
 from ...model.forecast.turn import Move, Stop
 from ...model.kinds.pods import Pod
-from ...model.programs import (
-    Program,
-)
-from ...model.snapshot import Snapshot, devices_of
-from ...model.workloads import (
-    Workload,
-)
+from ...model.programs import Program
+from ...model.snapshot import Snapshot
 from ...problem import OK, UNFINISHED, Problem
 from ...terminal import Terminal, steps
 from . import (
@@ -81,7 +76,7 @@ def give(
     # The node keeps its keyboard if an earlier step fails.
     last_steps = [
         *node_keyboards.steps_to_take(kubectl, goal.of_node),
-        *reserving.steps_to_release(kubectl, terminal, now, program, devices_of(goal.template)),
+        *reserving.steps_to_release(kubectl, terminal, now, program, goal.template.devices),
         *page_rights.steps_to_grant(kubectl, workload),
     ]
     notes = [
@@ -158,19 +153,19 @@ def _follow(
     terminal: Terminal,
     goal: Goal,
     removed: list[str],
-    old_pods: Sequence[Object],
+    old_pods: Sequence[Pod],
     timeout: int,
 ) -> bool:
     """Wait until a new pod of the changed workload runs with its controllers, or raise Problem.
 
     `removed` are the paths of the mounts that the new pod lacks. Returns False if there is no wait.
     """
-    workload = Workload.of(goal.item)
-    if goal.item["spec"].get("paused") or not timeout:
+    workload = goal.item.workload
+    if goal.item.is_paused or not timeout:
         terminal.say(f"The next pod of {workload} gets the controllers.")
         return False
-    names = goal.template["metadata"]["name"], goal.container["name"]
-    old = {pod["metadata"]["uid"] for pod in old_pods}
+    names = goal.template.name, goal.container.name
+    old = {pod.metadata.uid for pod in old_pods}
 
     def is_new(pod: Pod) -> bool:
         return pod.metadata.uid not in old and rollout.has_template(*names, removed, pod)

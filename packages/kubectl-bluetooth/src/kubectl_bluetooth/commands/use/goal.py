@@ -11,30 +11,15 @@ from ...model.claims.template import has_preset_game, template
 from ...model.diagnosis import mount_collisions, privilege
 from ...model.diagnosis.mount_collisions import Collision
 from ...model.kinds.claims import Template
-from ...model.kinds.pods import Container, PodSpec
+from ...model.kinds.pods import Container
 from ...model.kinds.workloads import WorkloadObject
 from ...model.managers import is_of_helm
 from ...model.objects import GROUP, Peripheral
-from ...model.pod_containers import running_containers
-from ...model.programs import (
-    REVISION,
-    Program,
-    revision_of,
-)
-from ...model.snapshot import Snapshot, key_of
+from ...model.programs import REVISION, Program, revision_of
+from ...model.snapshot import Snapshot
 from ...model.variables import PROTON, SDL
-from ...model.workloads import (
-    CONTAINER_ANNOTATION,
-    OWN_CLAIM,
-)
-from . import (
-    environment,
-    fixed_paths,
-    hidraw_option,
-    preflight,
-    workload_patch,
-)
-from .container_choice import container_of
+from ...model.workloads import CONTAINER_ANNOTATION, OWN_CLAIM
+from . import environment, fixed_paths, hidraw_option, preflight, workload_patch
 from .options import Options
 
 
@@ -43,9 +28,9 @@ class Goal:
     """The desired state of a workload after `use`: its claim template, and the container for it."""
 
     # The Deployment or StatefulSet as it is now.
-    item: Object
-    template: Object
-    container: Object
+    item: WorkloadObject
+    template: Template
+    container: Container
     # Whether the pods name the template in an annotation instead of in their resourceClaims.
     by_annotation: bool
     # The mounts of the container that would hide the files of the claim.
@@ -54,13 +39,13 @@ class Goal:
     # The named keyboards that belong to the node, until the user ends their sharing.
     of_node: Sequence[Peripheral]
 
-    def patch_for(self, item: Object) -> Object:
+    def patch_for(self, item: WorkloadObject) -> Object:
         """Return the patch that makes the pods of the workload `item` claim their controllers.
 
         The claim is generated from the ResourceClaimTemplate `self.template`, and goes to
         `self.container`.
         """
-        names = self.template["metadata"]["name"], self.container["name"]
+        names = self.template.name, self.container.name
         return workload_patch.patch_to_add_claim(item, *names, by_annotation=self.by_annotation)
 
 
@@ -68,43 +53,41 @@ def goal_for(
     kubectl: Kubectl,
     now: Snapshot,
     program: Program,
-    item: Object,
+    item: WorkloadObject,
+    container_name: str,
     options: Options,
     controllers: Sequence[Peripheral],
 ) -> Goal:
-    """Build the claim template that the options ask for, and choose the container that gets it.
+    """Build the claim template that the options ask for, and work out what its container needs.
 
     `controllers` are the Peripherals that the selection names. Nothing in the cluster is changed.
     """
-    spec = item["spec"]["template"]["spec"]
+    spec = item.template.spec
+    (container,) = (found for found in spec.running_containers if found.name == container_name)
     selection = options.selection
-    host_users = spec.get("hostUsers") is not False
     replicas = program.replicas_when_started
-    wanted = template(
-        program.workload, selection, controllers, host_users=host_users, replicas=replicas
+    manifest = template(
+        program.workload, selection, controllers, host_users=spec.host_users, replicas=replicas
     )
+    marks = _template_annotations(program, Template.parse(manifest), container, options)
+    manifest["metadata"]["annotations"] = marks
+    wanted = Template.parse(manifest)
     if selection.hidraw:
         hidraw_option.refuse_without_effect(wanted, selection.preset)
     if selection.end_after:
         preflight.refuse_without_taints(kubectl, program.workload.namespace)
-    container = container_of(item, options.container, program.stated_container)
     if selection.js0:
         fixed_paths.check_js0(wanted, container)
-    wanted["metadata"]["annotations"] = _template_annotations(program, wanted, container, options)
-    devices = Template.parse(wanted).devices
-    chosen = Container.parse(container)
-    with_udev = mount_collisions.has_udev_entries(now, devices)
-    collisions = mount_collisions.collisions(
-        PodSpec.parse(spec), chosen, OWN_CLAIM, with_udev=with_udev
-    )
+    with_udev = mount_collisions.has_udev_entries(now, wanted.devices)
+    collisions = mount_collisions.collisions(spec, container, OWN_CLAIM, with_udev=with_udev)
     needs = {
-        SDL: privilege.needs_variable(now, devices, chosen),
+        SDL: privilege.needs_variable(now, wanted.devices, container),
         PROTON: has_preset_game(wanted),
     }
     # A printed patch repeats a variable that an earlier one has set, because it replaces that file.
-    repeated = [it for it in needs if options.output and it.is_set_in(chosen)]
+    repeated = [it for it in needs if options.output and it.is_set_in(container)]
     variables = {
-        variable: container["name"]
+        variable: container.name
         for variable, is_needed in needs.items()
         if is_needed
         if variable in repeated
@@ -116,7 +99,7 @@ def goal_for(
 
 
 def _template_annotations(
-    program: Program, wanted: Object, container: Object, options: Options
+    program: Program, wanted: Template, container: Container, options: Options
 ) -> Object:
     """Return the annotations for the claim template `wanted`: its revision, and its container.
 
@@ -127,14 +110,14 @@ def _template_annotations(
     """
     last = program.templates[0] if program.templates else None
     revision = revision_of(last) if last else 0
-    is_same = last is not None and key_of(last) == key_of(wanted)
+    is_same = last is not None and last.key == wanted.key
     marks = {REVISION: str(revision if is_same else revision + 1)}
-    spec = program.model_pod["spec"]
-    place = program.model_pod.spec, Container.parse(container)
+    spec = program.model_pod.spec
+    place = spec, container
     has_mount = mount_collisions.mounts_input(*place) or mount_collisions.mounts_udev(*place)
-    is_stated = container["name"] in (options.container, program.stated_container)
-    if is_stated or (has_mount and len(running_containers(spec)) > 1):
-        marks[CONTAINER_ANNOTATION] = container["name"]
+    is_stated = container.name in (options.container, program.stated_container)
+    if is_stated or (has_mount and len(spec.running_containers) > 1):
+        marks[CONTAINER_ANNOTATION] = container.name
     if options.selection.fixed_order:
         marks[FIXED_ORDER_ANNOTATION] = "true"
     if not options.selection.wake_press:
@@ -142,14 +125,14 @@ def _template_annotations(
     return marks
 
 
-def _is_for_annotation(kubectl: Kubectl, item: Object) -> bool:
+def _is_for_annotation(kubectl: Kubectl, item: WorkloadObject) -> bool:
     """Return whether a workload should get its claim through an annotation on its pods.
 
     That is the case if Helm has installed the workload, because nearly every chart offers a value
     for pod annotations. The admission policy of claim-by-annotation must be installed too, because
     the annotation has no effect without it.
     """
-    if not is_of_helm(WorkloadObject.parse(item)):
+    if not is_of_helm(item):
         return False
     try:
         kubectl.get("mutatingadmissionpolicybindings", f"claim.{GROUP}")

@@ -4,14 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ...cluster.kubectl import Object
 from ...model.claims.hidraw_parameters import HIDRAW, WARNINGS, WHICH_DEVICES
 from ...model.claims.selection import Selection
 from ...model.forecast.matching import can_get
-from ...model.kinds.claims import Devices
+from ...model.kinds.claims import DeviceClass, Template
 from ...model.objects import GROUP
-from ...model.programs import class_specs
-from ...model.snapshot import Snapshot, devices_of
+from ...model.snapshot import Snapshot
 from ...problem import USAGE, Problem
 
 _CONTRADICTIONS = {
@@ -30,31 +28,29 @@ _NO_GAMEPAD = (
 )
 
 
-def refuse_without_effect(template: Object, preset: str) -> None:
+def refuse_without_effect(template: Template, preset: str) -> None:
     """Raise Problem if no request of a claim template for --hidraw asks for the hidraw device."""
     if not Selection.of(template).hidraw:
         raise Problem(_CONTRADICTIONS.get(preset, _NO_GAMEPAD), USAGE)
 
 
-def notes(now: Snapshot, template: Object) -> Iterator[str]:
+def notes(now: Snapshot, template: Template) -> Iterator[str]:
     """Yield what a user should know about the hidraw device, if a claim template asks for it."""
     if not Selection.of(template).hidraw:
         return
     yield from WARNINGS
-    devices = devices_of(template)
-    if any(map(_sets_axes, class_specs(now, devices))):
+    devices = template.devices
+    if any(map(_sets_axes, now.classes_of(devices))):
         yield "The parameter axes of the DeviceClass does not apply, because hidraw has no filter."
     capable = (controller for controller in now.controllers if controller.attributes.get(HIDRAW))
     # There are no slices if the user may not read them.
-    if now.slices and not any(
-        can_get(now, Devices.parse(devices), controller) for controller in capable
-    ):
+    if now.slices and not any(can_get(now, devices, controller) for controller in capable):
         yield (
             "None of the selected controllers has the attribute hidraw, so the pod gets only their"
             f" device files in /dev/input. {WHICH_DEVICES}"
         )
 
 
-def _sets_axes(class_spec: Object) -> bool:
-    blocks = (config.get("opaque", {}) for config in class_spec.get("config", ()))
-    return any(block["parameters"].get("axes") for block in blocks if block.get("driver") == GROUP)
+def _sets_axes(device_class: DeviceClass) -> bool:
+    ours = (block for block in device_class.config if block.driver == GROUP)
+    return any(block.parameters.get("axes") for block in ours)

@@ -4,29 +4,29 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ...cluster.kubectl import Kubectl, Object
+from ...cluster.kubectl import Kubectl
 from ...cluster.read_cluster import TEMPLATES
 from ...cluster.taints import has_taints
 from ...model.claims import tolerations
+from ...model.kinds.claims import Template
 from ...model.programs import Program
-from ...model.snapshot import Snapshot, key_of
+from ...model.snapshot import Snapshot
 from ...terminal.steps import Step
 
 
-def renewal(kubectl: Kubectl, now: Snapshot, wanted: Object) -> Iterator[Step]:
+def renewal(kubectl: Kubectl, now: Snapshot, wanted: Template) -> Iterator[Step]:
     """Yield the step that creates a template again, if it was stored without its tolerations."""
-    stored = now.templates.get(key_of(wanted))
-    metadata = wanted["metadata"]
-    if stored is None or tolerations.are_stored(stored):
+    stored = now.templates.get(wanted.key)
+    if stored is None or tolerations.are_stored(stored.devices):
         return
 
     def renew() -> None:
         # The spec of a template is immutable.
-        kubectl.run("delete", TEMPLATES, metadata["name"])
-        kubectl.create(wanted)
+        kubectl.run("delete", TEMPLATES, wanted.name)
+        kubectl.create(wanted.raw)
 
-    if has_taints(kubectl, metadata["namespace"]):
-        name = metadata["name"]
+    if has_taints(kubectl, wanted.namespace):
+        name = wanted.name
         yield f"Create the ResourceClaimTemplate {name} again, with its lost tolerations", renew
 
 

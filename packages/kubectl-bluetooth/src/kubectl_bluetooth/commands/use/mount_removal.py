@@ -14,16 +14,14 @@ from typing import NamedTuple
 
 from ...cluster.kubectl import Object
 from ...model.diagnosis import mount_collisions
-from ...model.diagnosis.input_reader import is_privileged
 from ...model.diagnosis.mount_collisions import Collision
-from ...model.kinds.pods import Mount, PodSpec, Volume
+from ...model.kinds.pods import Container, Mount, Volume
 from ...model.kinds.workloads import WorkloadObject
 from ...model.managers import source_of
 from ...model.objects import GROUP
-from ...model.pod_containers import containers_of, in_their_lists, running_containers
-from ...model.snapshot import Controller, annotations_of
+from ...model.pod_containers import in_their_lists
+from ...model.snapshot import Controller
 from ...model.text import readable
-from ...model.workloads import Workload
 from ...problem import UNFINISHED, Problem
 
 # The annotation that records the removed mounts, as a JSON list with one `_Removed` for each mount.
@@ -44,7 +42,7 @@ class _Removed(NamedTuple):
 
 
 def removable(
-    item: Object, found: Sequence[Collision], *, force: bool, is_requested: bool = False
+    item: WorkloadObject, found: Sequence[Collision], *, force: bool, is_requested: bool = False
 ) -> list[Collision]:
     """Return which of the mounts `found` may be removed from the workload `item`.
 
@@ -54,7 +52,7 @@ def removable(
     only the claim's udev entries. `is_requested` stands for --remove-mounts, with which a pod that
     creates input devices loses its mount too.
     """
-    source = source_of(WorkloadObject.parse(item))
+    source = source_of(item)
     unremovable = [
         collision
         for collision in found
@@ -63,7 +61,7 @@ def removable(
     is_harmless = not any(collision.covers_device_files for collision in unremovable)
     if unremovable and not (force and is_harmless):
         lines = [
-            *(f"{Workload.of(item)}: {collision}" for collision in unremovable),
+            *(f"{item.workload}: {collision}" for collision in unremovable),
             mount_collisions.what_to_edit(unremovable, source),
         ]
         if is_harmless:
@@ -75,19 +73,16 @@ def removable(
     return [collision for collision in found if collision not in unremovable]
 
 
-def removing(item: Object, removed: Sequence[Collision]) -> Object:
+def removing(item: WorkloadObject, removed: Sequence[Collision]) -> Object:
     """Return the patch that removes mounts from a workload, and records them in an annotation."""
     if not removed:
         return {}
-    spec = item["spec"]["template"]["spec"]
-    mounts_of = {
-        container["name"]: container.get("volumeMounts", [])
-        for container in running_containers(spec)
-    }
+    spec = item.template.spec
+    mounts_of = {container.name: container.mounts for container in spec.running_containers}
     records = {(record.container, record.mount["mountPath"]): record for record in _recorded(item)}
     for collision in removed:
-        mount_index = mounts_of[collision.container].index(collision.mount.raw)
-        volume_index = spec["volumes"].index(collision.volume.raw)
+        mount_index = mounts_of[collision.container].index(collision.mount)
+        volume_index = spec.volumes.index(collision.volume)
         record = _Removed(
             collision.container,
             collision.mount.raw,
@@ -99,32 +94,32 @@ def removing(item: Object, removed: Sequence[Collision]) -> Object:
     text = json.dumps([record._asdict() for record in records.values()])
     return {
         "metadata": {"annotations": {REMOVED: text}},
-        "spec": {"template": {"spec": mount_collisions.removal(PodSpec.parse(spec), removed)}},
+        "spec": {"template": {"spec": mount_collisions.removal(spec, removed)}},
     }
 
 
-def restoring(item: Object) -> Object:
+def restoring(item: WorkloadObject) -> Object:
     """Return the patch that gives a workload back the mounts that `use` has removed from it.
 
     The patch also deletes the annotation that records them. It is empty if there is no such
     annotation.
     """
-    if REMOVED not in annotations_of(item):
+    if REMOVED not in item.annotations:
         return {}
-    spec = item["spec"]["template"]["spec"]
+    spec = item.template.spec
     missing = _missing(item)
-    volumes = list(spec.get("volumes", ()))
+    volumes = [volume.raw for volume in spec.volumes]
     for record in sorted(missing, key=lambda record: record.volume_index):
         if record.volume not in volumes:
             volumes.insert(record.volume_index, record.volume)
     containers = []
-    for container in running_containers(spec):
-        own = [record for record in missing if record.container == container["name"]]
-        restored = list(container.get("volumeMounts", ()))
+    for container in spec.running_containers:
+        own = [record for record in missing if record.container == container.name]
+        restored = [mount.raw for mount in container.mounts]
         for record in sorted(own, key=lambda record: record.mount_index):
             restored.insert(record.mount_index, record.mount)
         if own:
-            containers.append({"name": container["name"], "volumeMounts": _whole(restored)})
+            containers.append({"name": container.name, "volumeMounts": _whole(restored)})
     patch: Object = {"metadata": {"annotations": {REMOVED: None}}}
     if missing:
         changes = {**in_their_lists(spec, containers), "volumes": _whole(volumes)}
@@ -132,12 +127,12 @@ def restoring(item: Object) -> Object:
     return patch
 
 
-def restored_paths(item: Object) -> list[str]:
+def restored_paths(item: WorkloadObject) -> list[str]:
     """Return the paths of the mounts that `use --undo` would give back to a workload."""
     return [record.mount["mountPath"] for record in _missing(item)]
 
 
-def notes_for_undo(item: Object, held: Sequence[Controller]) -> Iterator[str]:
+def notes_for_undo(item: WorkloadObject, held: Sequence[Controller]) -> Iterator[str]:
     """Yield notes about what a container can read after `use --undo` has given it /dev/input back.
 
     `held` are the controllers that the workload has now.
@@ -147,10 +142,10 @@ def notes_for_undo(item: Object, held: Sequence[Controller]) -> Iterator[str]:
         for record in _missing(item)
         if mount_collisions.shows_input(Mount.parse(record.mount), Volume.parse(record.volume))
     }
-    for container in containers_of(item):
-        if container["name"] in names and not is_privileged(container):
+    for container in item.template.spec.running_containers:
+        if container.name in names and not container.is_privileged:
             yield (
-                f"Its container {container['name']} is not privileged, so it cannot open the"
+                f"Its container {container.name} is not privileged, so it cannot open the"
                 " devices in the node's /dev/input."
             )
     if not names:
@@ -164,19 +159,19 @@ def notes_for_undo(item: Object, held: Sequence[Controller]) -> Iterator[str]:
         yield f"    kubectl patch peripheral {name} --type=merge -p {change}"
 
 
-def other_ways_to_input(container: Object) -> Iterator[str]:
+def other_ways_to_input(container: Container) -> Iterator[str]:
     """Yield a note for each setting of a container, other than a mount, that selects input devices.
 
     These are the resources of a device plugin for input devices, and the environment variable
     SDL_JOYSTICK_DEVICE.
     """
-    for name in container.get("resources", {}).get("limits", {}):
+    for name in container.limits:
         if _INPUT_RESOURCE.search(name) and not mount_collisions.CREATOR_NAME.search(name):
             yield (
                 f"It also keeps the resource {name}. Remove that if it was for a Bluetooth"
                 " controller, because the pod waits while the device plugin finds no device."
             )
-    if any(variable["name"] == "SDL_JOYSTICK_DEVICE" for variable in container.get("env", ())):
+    if "SDL_JOYSTICK_DEVICE" in container.env:
         yield "A claim for gamepads replaces its variable SDL_JOYSTICK_DEVICE."
 
 
@@ -188,17 +183,17 @@ def _whole(entries: list[Object]) -> list[Object]:
     return [*entries, {"$patch": "replace"}]
 
 
-def _missing(item: Object) -> list[_Removed]:
+def _missing(item: WorkloadObject) -> list[_Removed]:
     """Return the records of a workload's removed mounts that can be put back.
 
     A mount is left out if its container is gone, if its path is mounted again, or if a different
     volume uses the name of its volume.
     """
-    spec = item["spec"]["template"]["spec"]
-    volumes = {volume["name"]: volume for volume in spec.get("volumes", ())}
+    spec = item.template.spec
+    volumes = {volume.name: volume.raw for volume in spec.volumes}
     paths = {
-        container["name"]: {mount["mountPath"] for mount in container.get("volumeMounts", ())}
-        for container in running_containers(spec)
+        container.name: {mount.path for mount in container.mounts}
+        for container in spec.running_containers
     }
     return [
         record
@@ -209,16 +204,16 @@ def _missing(item: Object) -> list[_Removed]:
     ]
 
 
-def _recorded(item: Object) -> list[_Removed]:
+def _recorded(item: WorkloadObject) -> list[_Removed]:
     """Parse the annotation that lists a workload's removed mounts, or raise Problem."""
     try:
-        entries = json.loads(annotations_of(item).get(REMOVED, "[]"))
+        entries = json.loads(item.annotations.get(REMOVED, "[]"))
         records = [_Removed(*(entry[name] for name in _Removed._fields)) for entry in entries]
         if all(map(_is_valid, records)):
             return records
     except (ValueError, TypeError, KeyError, RecursionError):
         pass
-    command = f"kubectl annotate {Workload.of(item).arguments} {REMOVED}-"
+    command = f"kubectl annotate {item.workload.arguments} {REMOVED}-"
     raise Problem(
         f"The annotation {REMOVED} cannot be read, so nothing was changed. Put the mounts that it"
         f" lists back by hand, and remove it:\n    {command}"

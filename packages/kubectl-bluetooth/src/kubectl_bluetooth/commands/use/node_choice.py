@@ -9,8 +9,9 @@ from __future__ import annotations
 from ...cluster.kubectl import Object
 from ...model.forecast.forecast import Forecast
 from ...model.forecast.placement import HOSTNAME, command_to_keep, hostname_of
+from ...model.kinds.workloads import WorkloadObject
 from ...model.objects import GROUP
-from ...model.snapshot import Snapshot, annotations_of
+from ...model.snapshot import Snapshot
 from ...terminal import Terminal
 
 KEPT_ON = f"{GROUP}/kept-on-node"
@@ -19,12 +20,11 @@ KEPT_ON = f"{GROUP}/kept-on-node"
 def node_to_offer(found: Forecast) -> str:
     """Return the node on which a workload should be kept, or "" if it cannot move anyway."""
     nodes = _nodes(found)
-    affinity = found.program.model_pod["spec"].get("affinity", {}).get("nodeAffinity", {})
-    has_own_rule = "requiredDuringSchedulingIgnoredDuringExecution" in affinity
+    has_own_rule = bool(found.program.model_pod.spec.node_affinity)
     if len(nodes) < 2 or has_own_rule or found.program.replicas_when_started > 1:
         return ""
-    current = (pod["spec"].get("nodeName") for pod in found.program.pods)
-    return str(next((node for node in current if node in nodes), nodes[0]))
+    current = (pod.spec.node_name for pod in found.program.pods)
+    return next((node for node in current if node in nodes), nodes[0])
 
 
 def ask(terminal: Terminal, found: Forecast, node: str) -> bool:
@@ -46,13 +46,12 @@ def keeping(now: Snapshot, node: str) -> Object:
     return _patch(hostname_of(now, node)) if node else {}
 
 
-def releasing(item: Object) -> Object:
+def releasing(item: WorkloadObject) -> Object:
     """Return the patch that undoes `keeping`. A selector that the user has changed stays."""
-    recorded = annotations_of(item).get(KEPT_ON)
+    recorded = item.annotations.get(KEPT_ON)
     if recorded is None:
         return {}
-    selector = item["spec"]["template"]["spec"].get("nodeSelector", {})
-    if selector.get(HOSTNAME) == recorded:
+    if item.template.spec.node_selector.get(HOSTNAME) == recorded:
         return _patch(None)
     return {"metadata": {"annotations": {KEPT_ON: None}}}
 

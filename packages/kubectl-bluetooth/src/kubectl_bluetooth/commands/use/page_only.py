@@ -3,20 +3,20 @@
 from __future__ import annotations
 
 from ...cluster import page_rights
-from ...cluster.kubectl import Kubectl, Object
-from ...model.workloads import (
-    BEFORE,
-    Workload,
-)
+from ...cluster.kubectl import Kubectl
+from ...model.kinds.workloads import WorkloadObject
+from ...model.workloads import BEFORE
 from ...problem import OK, Problem
 from ...terminal import Terminal, steps
 from .options import Options
 
 
-def change_rights(kubectl: Kubectl, terminal: Terminal, item: Object, options: Options) -> int:
+def change_rights(
+    kubectl: Kubectl, terminal: Terminal, item: WorkloadObject, options: Options
+) -> int:
     """Run `use --page-only`: open the workload to the web page, or revoke that with --undo."""
-    workload = Workload.of(item)
-    if not options.undo and BEFORE not in item["metadata"].get("annotations", {}):
+    workload = item.workload
+    if not options.undo and BEFORE not in item.annotations:
         raise Problem(f'First give it controllers: "{workload.use}".')
     if not options.undo and (problem := page_rights.obstacle(kubectl)):
         raise Problem(problem)

@@ -4,18 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ...cluster.kubectl import Object
 from ...model.claims.selection import SWITCHED_ON
 from ...model.forecast.matching import can_get
-from ...model.kinds.claims import Devices
+from ...model.kinds.claims import Template
 from ...model.objects import address_of
-from ...model.snapshot import Snapshot, devices_of
+from ...model.snapshot import Snapshot
 
 
-def notes(now: Snapshot, template: Object) -> Iterator[str]:
+def notes(now: Snapshot, template: Template) -> Iterator[str]:
     """Yield what a user should know if a claim template lets the players change."""
-    devices = devices_of(template)
-    orders = (block["opaque"]["parameters"].get("order") for block in devices["config"])
+    devices = template.devices
+    orders = (block.order for block in devices.config)
     if SWITCHED_ON not in orders:
         return
     yield (
@@ -25,8 +24,7 @@ def notes(now: Snapshot, template: Object) -> Iterator[str]:
     gamepads = [
         controller
         for controller in now.controllers
-        if controller.attributes.get("inputKind") == "gamepad"
-        and can_get(now, Devices.parse(devices), controller)
+        if controller.attributes.get("inputKind") == "gamepad" and can_get(now, devices, controller)
     ]
     for gamepad in gamepads:
         if len(gamepads) > 1 and not gamepad.attributes.get("commonLayout"):

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ...cluster import turns
-from ...cluster.kubectl import Kubectl, Object
+from ...cluster.kubectl import Kubectl
 from ...cluster.taints import has_taints
 from ...model.claims import single_claim
 from ...model.diagnosis.waiting import in_use
@@ -14,10 +14,10 @@ from ...model.finding import Finding
 from ...model.forecast.forecast import Forecast
 from ...model.forecast.handover import forecast_with_handover
 from ...model.forecast.turn import Move, Stop, notes_on_tools, stopped_by, to_play, to_stop_rivals
-from ...model.kinds.claims import DeviceClass, Devices
+from ...model.kinds.claims import DeviceClass, Template
 from ...model.programs import Program
 from ...model.replacement import holdup
-from ...model.snapshot import Snapshot, devices_of
+from ...model.snapshot import Snapshot
 from ...model.text import readable
 from ...model.volumes import volume_loss
 from ...problem import UNFINISHED, Problem
@@ -31,12 +31,11 @@ _NO_TAINTS = (
 )
 
 
-def forecast_with(now: Snapshot, program: Program, template: Object) -> Forecast:
+def forecast_with(now: Snapshot, program: Program, template: Template) -> Forecast:
     """Forecast the next start of a workload with a claim from `template`."""
     default = DeviceClass.parse(single_claim.device_class())
     classes = {default.name: default, **now.classes}
-    devices = Devices.parse(devices_of(template))
-    return forecast_with_handover(replace(now, classes=classes), program, devices)
+    return forecast_with_handover(replace(now, classes=classes), program, template.devices)
 
 
 def check(
@@ -57,7 +56,7 @@ def check(
     program = found.program
     may_ask = may_ask and terminal.interactive
     if found.obstacle is not None:
-        is_running = any(pod.get("status", {}).get("phase") == "Running" for pod in program.pods)
+        is_running = any(pod.phase == "Running" for pod in program.pods)
         text = f"Its next pod would not start. {found.obstacle.text}"
         raise _refusal(replace(found.obstacle, text=text) if is_running else found.obstacle)
     if restarts and program.item is not None and program.item.strategy.partition:

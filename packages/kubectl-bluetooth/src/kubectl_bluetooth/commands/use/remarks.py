@@ -7,33 +7,16 @@ from dataclasses import replace
 
 from ...model.claims import selection_change
 from ...model.claims.selection import Selection
-from ...model.diagnosis import mount_collisions, privilege
+from ...model.diagnosis import input_reader, mount_collisions, privilege
 from ...model.diagnosis.mount_collisions import Collision
 from ...model.finding import Finding
-from ...model.kinds.claims import Template
-from ...model.kinds.pods import Container, PodSpec
-from ...model.kinds.workloads import WorkloadObject
 from ...model.managers import manager_of
 from ...model.operator_release import too_old
-from ...model.pod_containers import containers_of
-from ...model.programs import (
-    Program,
-    our_claims,
-)
+from ...model.programs import Program, our_claims
 from ...model.snapshot import Snapshot
 from ...model.variables import SDL
-from ...model.workloads import (
-    OWN_CLAIM,
-    template_of,
-)
-from . import (
-    environment,
-    fixed_paths,
-    hidraw_option,
-    mount_removal,
-    player_order,
-)
-from .container_choice import claim_names
+from ...model.workloads import OWN_CLAIM
+from . import environment, fixed_paths, hidraw_option, mount_removal, player_order
 from .goal import Goal
 
 _FOR_REPOSITORY = "With -o yaml you get it for your repository instead."
@@ -51,23 +34,25 @@ def notes(now: Snapshot, program: Program, goal: Goal) -> Iterator[str]:
     controllers, and that a GitOps tool can undo the change.
     """
     item = goal.item
-    chosen = goal.container["name"]
-    if before := now.templates.get(f"{program.workload.namespace}/{template_of(item)}"):
+    chosen = goal.container.name
+    before = now.templates.get(f"{item.namespace}/{item.claim_template}")
+    if before is not None:
         selections = Selection.of(before), Selection.of(goal.template)
         yield from selection_change.comparison(now, program, *selections)
     loses_mount = any(collision.covers_device_files for collision in goal.collisions)
     yield from fixed_paths.notes(before, goal.template, loses_mount=loses_mount)
     yield from hidraw_option.notes(now, goal.template)
     yield from player_order.notes(now, goal.template)
-    containers = containers_of(item)
-    if others := ", ".join(
-        container["name"] for container in containers if container["name"] != chosen
-    ):
+    containers = item.template.spec.running_containers
+    if others := ", ".join(container.name for container in containers if container.name != chosen):
         yield f"The container {chosen} gets the controllers. --container chooses another: {others}."
+    doubt = input_reader.doubt(replace(program, templates=[goal.template]), program.model_pod)
+    if doubt is not None and doubt.holder == chosen:
+        yield f"{chosen} has them already, but {doubt.likely} may be the one that reads the input."
     for claim in our_claims(now, program.model_pod):
         if claim.name != OWN_CLAIM:
             yield f"It also keeps its claim {claim.name}, which needs controllers of its own."
-    if not goal.by_annotation and set(claim_names(goal.container)) - {OWN_CLAIM}:
+    if not goal.by_annotation and set(goal.container.claims) - {OWN_CLAIM}:
         yield (
             f"Its container {chosen} has another claim, and tools replace that list as a whole. So"
             " applying its manifest again takes the controllers away. Add the output of -o yaml to"
@@ -78,12 +63,12 @@ def notes(now: Snapshot, program: Program, goal: Goal) -> Iterator[str]:
     yield from mount_removal.other_ways_to_input(goal.container)
     if goal.variables.get(SDL, "") not in ("", SDL.container_in(program.item)):
         yield environment.SHORT_NOTE
-    if manager := manager_of(WorkloadObject.parse(item)):
+    if manager := manager_of(item):
         yield _ABOUT_MANAGER[manager.kind].format(tool=manager.name)
     selection = Selection.of(goal.template)
     if selection.end_after and len(selection.named) + selection.players > 1:
         yield "With --end-after, the pod ends when any one of its controllers is off that long."
-    if item["spec"].get("replicas", 1) > 1:
+    if item.replicas > 1:
         yield "It has several replicas, and each of them needs controllers of its own."
 
 
@@ -103,17 +88,11 @@ def warnings(
     now: Snapshot, program: Program, goal: Goal, removed: Sequence[Collision]
 ) -> Iterator[Finding]:
     """Yield the warnings about the privilege of the container, as it is after the change."""
-    gone = [collision.mount.raw for collision in removed]
-    mounts = [mount for mount in goal.container.get("volumeMounts", ()) if mount not in gone]
+    gone = [collision.mount for collision in removed]
+    mounts = tuple(mount for mount in goal.container.mounts if mount not in gone)
     item = environment.applied(goal.item, goal.variables)
-    spec = item["spec"]["template"]["spec"]
-    (container,) = (
-        found for found in containers_of(item) if found["name"] == goal.container["name"]
-    )
-    container = {**container, "volumeMounts": mounts}
-    changed = replace(
-        program, item=WorkloadObject.parse(item), templates=[Template.parse(goal.template)]
-    )
-    return privilege.warnings(
-        now, changed, PodSpec.parse(spec), Container.parse(container), changed.templates[0].devices
-    )
+    spec = item.template.spec
+    (container,) = (found for found in spec.running_containers if found.name == goal.container.name)
+    changed = replace(program, item=item, templates=[goal.template])
+    devices = goal.template.devices
+    return privilege.warnings(now, changed, spec, replace(container, mounts=mounts), devices)

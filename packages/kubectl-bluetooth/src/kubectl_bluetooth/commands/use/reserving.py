@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from functools import partial
 
 from ...cluster import reservations
-from ...cluster.kubectl import Kubectl, Object
+from ...cluster.kubectl import Kubectl
 from ...model.forecast import handover
 from ...model.forecast.forecast import Forecast
 from ...model.forecast.turn import Reserve
@@ -41,11 +41,11 @@ def steps_for(kubectl: Kubectl, terminal: Terminal, planned: Sequence[Reserve]) 
 
 
 def steps_to_release(
-    kubectl: Kubectl, terminal: Terminal, now: Snapshot, program: Program, instead: Object
+    kubectl: Kubectl, terminal: Terminal, now: Snapshot, program: Program, instead: Devices
 ) -> list[Step]:
     """Return the steps that free the keyboards which the claim `instead` does not ask for."""
     planned = []
-    for entry in handover.releases(now, program, Devices.parse(instead)):
+    for entry in handover.releases(now, program, instead):
         if isinstance(entry, str):
             terminal.say(readable(entry))
         else:

@@ -9,11 +9,11 @@ from functools import reduce
 
 from ...cluster.kubectl import Object
 from ...model.claims.template import is_made_for
-from ...model.pod_containers import FIELDS, containers_of, in_their_lists
-from ...model.snapshot import annotations_of
-from ...model.workloads import BEFORE, CLAIM_ANNOTATION, CONTAINER_ANNOTATION, OWN_CLAIM, Workload
+from ...model.kinds.pods import Container
+from ...model.kinds.workloads import WorkloadObject
+from ...model.pod_containers import FIELDS, in_their_lists
+from ...model.workloads import BEFORE, CLAIM_ANNOTATION, CONTAINER_ANNOTATION, OWN_CLAIM
 from ...problem import USAGE, Problem
-from .container_choice import claim_names, claims_of_container
 
 _RECREATE = {"type": "Recreate", "rollingUpdate": None}
 
@@ -56,12 +56,13 @@ def changes_claims(patch: Object) -> bool:
     pod = patch.get("spec", {}).get("template", {})
     spec = pod.get("spec", {})
     in_container = any("resources" in found for field in FIELDS for found in spec.get(field, ()))
-    is_annotated = not {CLAIM_ANNOTATION, CONTAINER_ANNOTATION}.isdisjoint(annotations_of(pod))
+    annotations = pod.get("metadata", {}).get("annotations", {})
+    is_annotated = not {CLAIM_ANNOTATION, CONTAINER_ANNOTATION}.isdisjoint(annotations)
     return is_annotated or "resourceClaims" in spec or in_container
 
 
 def patch_to_add_claim(
-    item: Object, template: str, container: str, *, by_annotation: bool
+    item: WorkloadObject, template: str, container: str, *, by_annotation: bool
 ) -> Object:
     """Return the patch that makes the pods of a workload claim controllers from a template.
 
@@ -70,7 +71,7 @@ def patch_to_add_claim(
     to Recreate, and records the earlier strategy. It is empty if nothing has to change. Raises
     Problem if the pods already have a claim of the same name that `use` has not created.
     """
-    if foreign := [name for name in _templates(item) if not is_made_for(Workload.of(item), name)]:
+    if foreign := [name for name in _templates(item) if not is_made_for(item.workload, name)]:
         message = (
             f"Its pods have the claim {OWN_CLAIM} from {foreign[0]} already. Remove that first."
         )
@@ -79,108 +80,115 @@ def patch_to_add_claim(
         patch = _pod(item, {CLAIM_ANNOTATION: template, CONTAINER_ANNOTATION: container}, "", "")
     else:
         patch = _pod(item, {}, template, container)
-    strategy = item["spec"].get("strategy", {})
-    if item["kind"] == "Deployment" and strategy.get("type") != "Recreate":
+    if item.kind == "Deployment" and item.strategy.type != "Recreate":
         patch["spec"]["strategy"] = _RECREATE
-    if BEFORE not in annotations_of(item):
+    if BEFORE not in item.annotations:
+        strategy = item.raw["spec"].get("strategy", {})
         patch["metadata"] = {"annotations": {BEFORE: json.dumps(strategy)}}
     return _pruned(patch)
 
 
-def patch_to_remove_claim(item: Object) -> Object:
+def patch_to_remove_claim(item: WorkloadObject) -> Object:
     """Return the patch that removes the claim which `use` added, and restores the old strategy.
 
     The patch is empty if `use` has not changed the workload `item`.
     """
     names = _templates(item)
-    if BEFORE not in annotations_of(item) and not any(
-        is_made_for(Workload.of(item), name) for name in names
+    if BEFORE not in item.annotations and not any(
+        is_made_for(item.workload, name) for name in names
     ):
         return {}
     patch = _pod(item, {}, "", "") | {"metadata": {"annotations": {BEFORE: None}}}
-    if item["spec"].get("strategy", {}).get("type") == "Recreate":
+    if item.strategy.type == "Recreate":
         with suppress(KeyError, ValueError):
-            patch["spec"]["strategy"] = json.loads(annotations_of(item)[BEFORE])
+            patch["spec"]["strategy"] = json.loads(item.annotations[BEFORE])
     return _pruned(patch)
 
 
-def without_use(item: Object) -> Object:
+def without_use(item: WorkloadObject) -> WorkloadObject:
     """Return a reduced copy of a workload without the claim and the strategy that `use` sets.
 
     For this copy, `patch_to_add_claim` returns the complete patch and not only the missing parts,
     so that the patch can be printed for a manifest.
     """
-    pod = item["spec"]["template"]["spec"]
+    spec = item.template.spec
     containers = []
-    for container in containers_of(item):
-        claims = [claim for claim in claims_of_container(container) if claim["name"] != OWN_CLAIM]
+    for container in spec.running_containers:
         kept: Object = {
-            key: container[key] for key in ("name", "restartPolicy") if key in container
+            key: container.raw[key] for key in ("name", "restartPolicy") if key in container.raw
         }
-        containers.append({**kept, "resources": {"claims": claims}})
-    return {**item, "spec": {"template": {"spec": in_their_lists(pod, containers)}}}
+        containers.append({**kept, "resources": {"claims": _other_claims(container)}})
+    template = {"spec": in_their_lists(spec, containers)}
+    return WorkloadObject.parse({**item.raw, "spec": {"template": template}})
 
 
-def with_whole_lists(item: Object, patch: Object) -> Object:
+def _other_claims(container: Container) -> list[Object]:
+    """Return the entries in `resources.claims` of a container, except the entry of `use`."""
+    claims = container.raw.get("resources", {}).get("claims") or ()
+    return [claim for claim in claims if claim["name"] != OWN_CLAIM]
+
+
+def with_whole_lists(item: WorkloadObject, patch: Object) -> Object:
     """Return a patch for the workload `item` that also works as a patch for kustomize.
 
     kustomize replaces `resourceClaims` as a whole. It also moves the entries that a patch names to
     the front of their list, which would change the order in which the init containers run.
     """
-    present = item["spec"]["template"]["spec"]
+    present = item.template.spec
     spec = dict(patch["spec"]["template"].get("spec", {}))
     if "resourceClaims" in spec:
-        others = [
-            entry for entry in present.get("resourceClaims", ()) if entry["name"] != OWN_CLAIM
-        ]
+        others = [entry.raw for entry in present.claims if entry.name != OWN_CLAIM]
         spec["resourceClaims"] = [*others, *spec["resourceClaims"]]
-    for field in FIELDS:
+    lists = {"containers": present.containers, "initContainers": present.init_containers}
+    for field, containers in lists.items():
         changes = {change["name"]: change for change in spec.get(field, ())}
-        if changes and present[field][0]["name"] not in changes:
-            names = (container["name"] for container in present[field])
-            spec[field] = [changes.get(name, {"name": name}) for name in names]
+        if changes and containers[0].name not in changes:
+            spec[field] = [changes.get(found.name, {"name": found.name}) for found in containers]
     template = {**patch["spec"]["template"], **({"spec": spec} if spec else {})}
     return {**patch, "spec": {**patch["spec"], "template": template}}
 
 
-def _templates(item: Object) -> list[str]:
+def _templates(item: WorkloadObject) -> list[str]:
     """Return the names of the templates or claims from which a workload's pods get controllers.
 
     Only the two places that `kubectl bluetooth use` writes are read: the pods' annotation
     bluetooth.liken.sh/claim, and the entry "bluetooth" of their resourceClaims.
     """
-    pod = item["spec"]["template"]
-    own = (entry for entry in pod["spec"].get("resourceClaims", ()) if entry["name"] == OWN_CLAIM)
-    names = (entry.get("resourceClaimTemplateName") or entry["resourceClaimName"] for entry in own)
-    return list(filter(None, (annotations_of(pod).get(CLAIM_ANNOTATION), *names)))
+    pod = item.template
+    names = (entry.template or entry.claim for entry in pod.spec.claims if entry.name == OWN_CLAIM)
+    return list(filter(None, (pod.annotations.get(CLAIM_ANNOTATION), *names)))
 
 
-def _pod(item: Object, annotations: dict[str, str], template: str, container: str) -> Object:
+def _pod(
+    item: WorkloadObject, annotations: dict[str, str], template: str, container: str
+) -> Object:
     """Return the patch that sets the claim annotations and the claim of a workload's pods.
 
     Afterwards the pods carry the claim and container annotations only as given in `annotations`.
     They have a claim from `template`, which only `container` uses. Empty arguments remove the
     annotations or the claim.
     """
-    pod = item["spec"]["template"]
+    pod = item.template
     changed = {
         key: annotations.get(key)
         for key in (CLAIM_ANNOTATION, CONTAINER_ANNOTATION)
-        if annotations.get(key) != annotations_of(pod).get(key)
+        if annotations.get(key) != pod.annotations.get(key)
     }
     containers = []
-    for present in containers_of(item):
-        if (needs_claim := present["name"] == container) != (OWN_CLAIM in claim_names(present)):
+    for present in pod.spec.running_containers:
+        if (needs_claim := present.name == container) != (OWN_CLAIM in present.claims):
             # A patch replaces this list as a whole.
-            claims = [claim for claim in claims_of_container(present) if claim["name"] != OWN_CLAIM]
+            claims = _other_claims(present)
             if needs_claim:
                 claims.append({"name": OWN_CLAIM})
-            containers.append({"name": present["name"], "resources": {"claims": claims or None}})
-    entries = pod["spec"].get("resourceClaims", ())
-    existing = next((entry for entry in entries if entry["name"] == OWN_CLAIM), None)
-    wanted = {"name": OWN_CLAIM, "resourceClaimTemplateName": template} if template else None
-    entry = [] if existing == wanted else [wanted or {"name": OWN_CLAIM, "$patch": "delete"}]
-    spec = {**in_their_lists(pod["spec"], containers), "resourceClaims": entry}
+            containers.append({"name": present.name, "resources": {"claims": claims or None}})
+    existing = pod.spec.claim(OWN_CLAIM)
+    entry = []
+    if template and (existing is None or existing.template != template):
+        entry.append({"name": OWN_CLAIM, "resourceClaimTemplateName": template})
+    elif not template and existing is not None:
+        entry.append({"name": OWN_CLAIM, "$patch": "delete"})
+    spec = {**in_their_lists(pod.spec, containers), "resourceClaims": entry}
     return {"spec": {"template": {"metadata": {"annotations": changed}, "spec": spec}}}
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from itertools import islice
 
 from ...cluster.claim_output import is_missing
@@ -10,24 +9,15 @@ from ...cluster.kubectl import Kubectl
 from ...model.claims import single_claim
 from ...model.claims.selection import Selection
 from ...model.diagnosis import mount_collisions
-from ...model.diagnosis.input_reader import is_privileged
-from ...model.kinds.workloads import WorkloadObject
 from ...model.managers import source_of
 from ...model.ownership import about_node_keyboard
-from ...model.programs import (
-    Program,
-)
+from ...model.programs import Program
 from ...model.snapshot import Snapshot
 from ...model.text import readable
 from ...model.variables import SDL
 from ...terminal import Terminal
 from ...terminal.output import to_yaml
-from . import (
-    environment,
-    hidraw_option,
-    remarks,
-    workload_patch,
-)
+from . import environment, hidraw_option, remarks, workload_patch
 from .goal import Goal
 
 
@@ -37,7 +27,7 @@ def print_goal(
     """Print the warnings about a goal to stderr, and then its YAML to stdout."""
     for note in hidraw_option.notes(now, goal.template):
         terminal.say(note)
-    if Selection.of(goal.template).hidraw and is_privileged(goal.container):
+    if Selection.of(goal.template).hidraw and goal.container.is_privileged:
         for warning in islice(remarks.warnings(now, program, goal, ()), 1):
             terminal.say(warning.text)
     for known in goal.of_node:
@@ -57,14 +47,13 @@ def _print_yaml(kubectl: Kubectl, terminal: Terminal, goal: Goal) -> None:
     change = workload_patch.merged(goal.patch_for(plain), environment.patch(plain, goal.variables))
     change = workload_patch.with_whole_lists(item, change)
     terminal.ready()
-    if single_claim.DEVICE_CLASS in json.dumps(goal.template["spec"]) and is_missing(
-        kubectl, single_claim.DEVICE_CLASS
-    ):
+    default = single_claim.DEVICE_CLASS
+    if Selection.of(goal.template).device_class == default and is_missing(kubectl, default):
         print(f"{to_yaml(single_claim.device_class())}\n---")
-    print(to_yaml(goal.template))
-    named = {name: item[name] for name in ("apiVersion", "kind")}
-    named["metadata"] = {"name": item["metadata"]["name"]}
-    print(f"# Add this to the {item['kind']}, or use it as a patch for kustomize:")
+    print(to_yaml(goal.template.raw))
+    named = {name: item.raw[name] for name in ("apiVersion", "kind")}
+    named["metadata"] = {"name": item.name}
+    print(f"# Add this to the {item.kind}, or use it as a patch for kustomize:")
     print(
         *(f"#   {line}" for line in to_yaml(named | {"spec": change["spec"]}).splitlines()),
         sep="\n",
@@ -74,6 +63,6 @@ def _print_yaml(kubectl: Kubectl, terminal: Terminal, goal: Goal) -> None:
     if goal.collisions:
         for line in (
             *goal.collisions,
-            mount_collisions.what_to_edit(goal.collisions, source_of(WorkloadObject.parse(item))),
+            mount_collisions.what_to_edit(goal.collisions, source_of(item)),
         ):
             print(f"# {readable(str(line))}")

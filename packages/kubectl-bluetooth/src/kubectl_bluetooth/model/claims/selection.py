@@ -10,9 +10,9 @@ import shlex
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from ..objects import GROUP, Object, parse_address
+from ..kinds.claims import Config, Template
+from ..objects import GROUP, parse_address
 from ..ownership import RESERVED_FOR
-from ..snapshot import devices_of, options, requests
 from ..workloads import Workload
 from .selector_mismatch import AVAILABLE, compared_with
 
@@ -60,40 +60,37 @@ class Selection:
     js0: bool = False
 
     @classmethod
-    def of(cls, template: Object) -> Selection:
+    def of(cls, template: Template) -> Selection:
         """Reconstruct the controllers and options that a user gave to `kubectl bluetooth use`.
 
         They are derived from `template`, the ResourceClaimTemplate that the command has created.
         """
-        devices = devices_of(template)
         named: list[str] = []
         players = 0
         preset = ""
         device_class = DEVICE_CLASS
         end_after = 0
-        for request in requests(devices):
-            option = options(request)[0]
-            selectors = [selector["cel"]["expression"] for selector in option.get("selectors", ())]
-            device_class = option["deviceClassName"]
-            for toleration in option.get("tolerations", ()):
-                end_after = toleration.get("tolerationSeconds", end_after)
-            if "firstAvailable" in request:
-                players = option.get("count", 1)
+        for request in template.devices.requests:
+            option = request.options[0]
+            selectors = option.selectors
+            device_class = option.device_class
+            for toleration in option.tolerations:
+                end_after = toleration.seconds or end_after
+            if len(request.options) > 1:
+                players = option.count or 1
             elif name := compared_with("name", selectors) or compared_with("address", selectors):
                 named.append(name)
             else:
                 own = {text for text in selectors if RESERVED_FOR not in text}
                 preset = "kiosk" if own - {AVAILABLE} else "reader"
-        blocks = [
-            config.get("opaque", {}).get("parameters", {}) for config in devices.get("config", ())
-        ]
-        words = {word for block in blocks for word in block.get("discovery", ())}
+        blocks = template.devices.config
+        words = {word for block in blocks for word in block.discovery}
         for block in blocks:
-            if block.get("discovery") == ["names"]:
+            if block.discovery == ("names",):
                 preset = "reader"
-            elif "joydev" in block.get("discovery", ()) and "feedback" not in block:
+            elif "joydev" in block.discovery and "feedback" not in block.parameters:
                 preset = "kiosk"
-        annotations = template.get("metadata", {}).get("annotations", {})
+        annotations = template.annotations
         return cls(
             tuple(named),
             players,
@@ -160,11 +157,12 @@ class Selection:
         return f"{workload.use} {shlex.join([*words, *self.named])}".rstrip()
 
 
-def _lack_wake_press(blocks: Iterable[Object]) -> bool:
+def _lack_wake_press(blocks: Iterable[Config]) -> bool:
     """Return whether the parameters of a claim show that the user has given --no-wake-press.
 
     A block with the input class "key" is the preset "game", which turns that press off itself.
     """
     return any(
-        block.get("wakePress") is False and "key" not in block.get("inputs", ()) for block in blocks
+        block.parameters.get("wakePress") is False and "key" not in (block.inputs or ())
+        for block in blocks
     )

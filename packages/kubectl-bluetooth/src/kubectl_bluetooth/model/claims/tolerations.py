@@ -7,16 +7,15 @@ taints, such a pod is deleted whenever its controller sleeps.
 
 from __future__ import annotations
 
-from ..objects import Object
+from ..kinds.claims import Devices
 from ..programs import Program, our_claims
-from ..snapshot import Snapshot, devices_of, options, requests, results
+from ..snapshot import Snapshot
 from ..workloads import OWN_CLAIM
 
 
-def are_stored(template: Object) -> bool:
-    """Return whether each request of a template has a toleration, as `use` writes it."""
-    wanted = requests(devices_of(template))
-    return all(option.get("tolerations") for request in wanted for option in options(request))
+def are_stored(devices: Devices) -> bool:
+    """Return whether each request of a claim or a template has a toleration, as `use` writes it."""
+    return all(option.tolerations for option in devices.options)
 
 
 def are_allocated(cluster: Snapshot, program: Program) -> bool:
@@ -27,5 +26,5 @@ def are_allocated(cluster: Snapshot, program: Program) -> bool:
         for claim in our_claims(cluster, pod)
         if claim.name == OWN_CLAIM and claim.claim is not None
     ]
-    allocated = (result for claim in claims for result in results(claim))
-    return all(map(are_stored, claims)) and all(result.get("tolerations") for result in allocated)
+    allocated = (result.has_tolerations for claim in claims for result in claim.results)
+    return all(are_stored(claim.devices) for claim in claims) and all(allocated)

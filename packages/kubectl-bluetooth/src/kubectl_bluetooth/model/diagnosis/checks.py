@@ -24,7 +24,6 @@ from ..kinds.pods import ClaimEntry, Pod
 from ..kinds.workloads import WorkloadObject
 from ..managers import manager_of, source_of
 from ..programs import (
-    DEFAULT_CONTAINER,
     PodClaim,
     Program,
     allocated_to,
@@ -37,7 +36,7 @@ from ..workloads import CONTAINER_ANNOTATION, OWN_CLAIM, Workload
 from . import mount_collisions, waiting
 from .annotation_mistakes import misplaced, mistakes
 from .containers import not_running
-from .input_reader import likely_readers, named_after
+from .input_reader import Doubt, doubt
 from .mount_collisions import Collision
 
 
@@ -274,45 +273,29 @@ def _container(cluster: Snapshot, program: Program) -> Iterator[Finding]:
             text = f"No container has the claim {claim.name} in its resources.claims."
             repair = use_again(program) if claim.name == OWN_CLAIM else ""
             yield Finding("problem", text, repair or f"kubectl edit {program.workload.arguments}")
-        elif claim.name == OWN_CLAIM:
-            names = [container.name for container in pod.spec.containers]
-            yield from _sidecar(program, pod, named_after(program.workload, names), "problem")
+        elif claim.name == OWN_CLAIM and (found := doubt(program, pod)) and found.is_certain:
+            yield _about_sidecar(program, found, "problem")
 
 
 def _reader(cluster: Snapshot, program: Program) -> Iterator[Finding]:
-    """Yield a warning if a mount or a usual name suggests another container for the claim.
+    """Yield a warning if the evidence suggests another container for the claim.
 
     The workload may work all the same: a sidecar such as lircd can read devices of its own.
     """
     for pod, claim in _claims(cluster, program.all_pods):
-        if claim.name == OWN_CLAIM:
-            likely = likely_readers(program.workload, pod.spec)
-            yield from _sidecar(program, pod, likely, "warning")
+        if claim.name == OWN_CLAIM and (found := doubt(program, pod)):
+            yield _about_sidecar(program, found, "warning")
 
 
-def _sidecar(
-    program: Program, pod: Pod, likely: Sequence[str], status: Status
-) -> Iterator[Finding]:
-    """Yield a finding if the claim seems to have gone to a sidecar instead of the main container.
-
-    That is the case if the first container received the claim only because the user named no
-    container, and is not among the containers that are `likely` to read the input.
-    """
-    holders = [container.name for container in pod.spec.containers_with(OWN_CLAIM)]
-    names = [container.name for container in pod.spec.containers]
-    annotations = pod.annotations
-    stated = {annotations.get(DEFAULT_CONTAINER), program.stated_container}
-    # `use` writes the container annotation even if the user has named no container. So the
-    # annotation shows a deliberate choice only on a workload that `use` has not changed.
-    if not program.templates:
-        stated.add(annotations.get(CONTAINER_ANNOTATION))
-    if holders != names[:1] or names[0] in stated or not likely or names[0] in likely:
-        return
-    meant = likely[0]
-    text = f"Its container {names[0]} has the controllers, and not the container {meant}."
-    annotation = {"metadata": {"annotations": {CONTAINER_ANNOTATION: meant}}}
-    command = use_again(program, "--container", meant) or program.workload.patch_command(annotation)
-    yield Finding(status, f"{text} If {names[0]} is right, name it in this command:", command)
+def _about_sidecar(program: Program, found: Doubt, status: Status) -> Finding:
+    """Return the finding that the claim seems to have gone to a sidecar instead of the program."""
+    text = (
+        f"Its container {found.holder} has the controllers, and not the container {found.likely}."
+    )
+    annotation = {"metadata": {"annotations": {CONTAINER_ANNOTATION: found.likely}}}
+    patch = program.workload.patch_command(annotation)
+    command = use_again(program, "--container", found.likely) or patch
+    return Finding(status, f"{text} If {found.holder} is right, name it in this command:", command)
 
 
 def _device_files(cluster: Snapshot, program: Program) -> Iterator[Finding]:

@@ -1,56 +1,130 @@
-"""Guesses which container of a pod reads the input, if the user has not said so."""
+"""Collects the evidence on which container of a pod reads the input, for `use` and for doctor.
+
+Each sign can mislead: lircd mounts /dev/input, and a video encoder has a GPU. So a container counts
+as the reader only if all signs agree on it. Privilege is not a sign, because a VPN has it too.
+"""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
+from typing import NamedTuple
 
-from ..kinds.pods import Container, PodSpec
-from ..objects import Object
-from ..pod_containers import running_containers
-from ..workloads import Workload
-from .mount_collisions import mounts_input, mounts_udev
+from ..kinds.pods import Container, Pod, PodSpec
+from ..programs import DEFAULT_CONTAINER, Program
+from ..workloads import CONTAINER_ANNOTATION, OWN_CLAIM, Workload
+from .mount_collisions import mounts_from_node, mounts_input, mounts_udev
 
 # What charts such as app-template call the container of the program itself.
 _USUAL_NAMES = ("main", "app")
+# A workload is often named after such a helper too, as in "arcade-vpn".
+_HELPER = re.compile(
+    "vpn|tailscale|gluetun|wireguard|proxy|sidecar|audio|pipewire|vnc|stream|sync|backup"
+    "|filebrowser|exporter|metrics"
+)
+# Device plugins and DRA drivers name a GPU freely, such as nvidia.com/gpu or gpu.intel.com/i915.
+_GPU = re.compile(r"gpu|\bdri\b|\brender\b", re.IGNORECASE)
 
 
-def likely_readers(workload: Workload, spec: Object) -> list[str]:
-    """Return the containers that a mount or a name marks as the reader. Often there is none."""
-    containers = running_containers(spec)
-    mounting = [found["name"] for found in containers if _reaches_input(spec, found)]
-    names = mounting or [container["name"] for container in containers]
-    named = named_after(workload, names) or [name for name in _USUAL_NAMES if name in names]
-    return named[:1] or mounting
+class Signs(NamedTuple):
+    """What suggests that a container reads the input, from the strongest sign to the weakest."""
+
+    reaches_input: bool
+    is_named_like_program: bool
+    has_gpu: bool
 
 
-def guess_reader(workload: Workload, spec: Object) -> str:
-    """Return the name of the container that probably reads the input."""
-    containers = running_containers(spec)
-    likely = likely_readers(workload, spec) or [container["name"] for container in containers]
-    privileged = [
-        container["name"]
-        for container in containers
-        if container["name"] in likely and is_privileged(container)
-    ]
-    return str(privileged[0] if len(privileged) == 1 else likely[0])
+class Doubt(NamedTuple):
+    """The container that has the claim of a workload, and one that is at least as likely."""
+
+    holder: str
+    likely: str
+    # Whether the evidence agrees on `likely`, and the workload is named after it.
+    is_certain: bool
 
 
-def is_privileged(container: Object) -> bool:
-    """Return whether the spec of a container has `privileged: true`."""
-    return bool(container.get("securityContext", {}).get("privileged"))
+def candidates(workload: Workload, spec: PodSpec) -> dict[str, Signs]:
+    """Return the signs of each running container by its name, the most likely reader first."""
+    named = _named_like_program(workload, [found.name for found in spec.running_containers])
+    signs = {
+        found.name: Signs(_reaches_input(spec, found), found.name in named, _has_gpu(spec, found))
+        for found in spec.running_containers
+    }
+    return dict(sorted(signs.items(), key=lambda entry: _rank(*entry), reverse=True))
 
 
-def _reaches_input(spec: Object, container: Object) -> bool:
-    """A privileged container has the node's device files, and needs only udev to find them."""
-    place = PodSpec.parse(spec), Container.parse(container)
-    has_udev = is_privileged(container) and mounts_udev(*place)
-    return mounts_input(*place) or has_udev
+def agreed_reader(workload: Workload, spec: PodSpec) -> str:
+    """Return the container on which all evidence agrees, or an empty string if there is none.
 
-
-def named_after(workload: Workload, names: Sequence[str]) -> list[str]:
-    """Return the container names that match the workload's name, the longest first.
-
-    Helm puts the name of the release first, so the workload `home-kodi` also matches `kodi`.
+    A GPU can confirm or contradict the other signs, but it does not decide alone.
     """
-    ends = [name for name in names if f"-{workload.name}".endswith(f"-{name}")]
-    return sorted(ends, key=len, reverse=True)
+    signs = candidates(workload, spec)
+    present = Signs(*map(any, zip(*signs.values(), strict=True)))
+    if len(signs) > 1 and not (present.reaches_input or present.is_named_like_program):
+        return ""
+    agreed = [name for name, found in signs.items() if found == present]
+    return agreed[0] if len(agreed) == 1 else ""
+
+
+def doubt(program: Program, pod: Pod) -> Doubt | None:
+    """Return why the claim of `use` may be in the wrong container of a pod, or None.
+
+    There is no doubt about a container that the user has chosen.
+    """
+    holders = pod.spec.containers_with(OWN_CLAIM)
+    if len(holders) != 1 or _is_chosen_by_user(program, pod, holders[0].name):
+        return None
+    (holder,) = holders
+    signs = candidates(program.workload, pod.spec)
+    likely = next((name for name in signs if name != holder.name), "")
+    if not likely:
+        return None
+    own_rank = _rank(holder.name, signs[holder.name])
+    other_rank = _rank(likely, signs[likely])
+    # A stored workload can have its claim in a container for no other reason than the privilege.
+    if other_rank < own_rank or (other_rank == own_rank and not holder.is_privileged):
+        return None
+    is_agreed = agreed_reader(program.workload, pod.spec) == likely
+    return Doubt(holder.name, likely, is_agreed and _is_part_of(likely, program.workload.name))
+
+
+def _is_chosen_by_user(program: Program, pod: Pod, name: str) -> bool:
+    if name in (pod.annotations.get(DEFAULT_CONTAINER), program.stated_container):
+        return True
+    # `use` writes the container annotation even if the user has named no container. Without `use`,
+    # only the first container can get the claim by default.
+    is_default = name == pod.spec.containers[0].name != pod.annotations.get(CONTAINER_ANNOTATION)
+    return not (program.templates or is_default)
+
+
+def _rank(name: str, signs: Signs) -> tuple[bool, ...]:
+    return (*signs, not _HELPER.search(name))
+
+
+def _reaches_input(spec: PodSpec, container: Container) -> bool:
+    """A privileged container has the node's device files, and needs only udev to find them."""
+    has_udev = container.is_privileged and mounts_udev(spec, container)
+    return mounts_input(spec, container) or has_udev
+
+
+def _has_gpu(spec: PodSpec, container: Container) -> bool:
+    resources = (*container.limits, *container.claims)
+    return mounts_from_node(spec, container, "/dev/dri") or any(map(_GPU.search, resources))
+
+
+def _named_like_program(workload: Workload, names: Sequence[str]) -> list[str]:
+    """Return the container names that the workload's name contains, and the usual names.
+
+    Helm puts the name of the release first, so the workload `home-kodi` also matches `kodi`. The
+    workload's whole name excludes all others.
+    """
+    if workload.name in names:
+        return [workload.name]
+    parts = [name for name in names if _is_part_of(name, workload.name)]
+    usual = [name for name in names if name in _USUAL_NAMES]
+    return [*(name for name in parts if not _HELPER.search(name)), *usual]
+
+
+def _is_part_of(name: str, whole: str) -> bool:
+    """Return whether a name is one word of `whole`, or several words in a row."""
+    return f"-{name}-" in f"-{whole.replace('.', '-')}-"

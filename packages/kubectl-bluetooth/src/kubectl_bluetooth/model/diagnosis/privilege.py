@@ -22,6 +22,7 @@ from ..programs import Program, has_discovery
 from ..snapshot import Snapshot
 from ..variables import SDL
 from .checks import use_again
+from .input_reader import doubt
 from .mount_collisions import mounts_udev
 
 HIDAPI = SDL.name
@@ -48,6 +49,10 @@ def warnings(
 
     `spec` is the spec of the container's pod, and `devices` is the `devices` field of the claim.
     """
+    # A sidecar such as a VPN needs its privilege. `checks` says that its claim should move.
+    found = doubt(program, program.model_pod)
+    if found is not None and found.holder == container.name:
+        return
     yield from _about_sdl(cluster, program, container, devices)
     if not container.is_privileged:
         return
@@ -91,7 +96,7 @@ def _about_sdl(
             " of the files of the claim, and loses the gamepad at its first sleep. To prevent that,"
             f" set {HIDAPI}=0"
         )
-        if container.has_env_from_config_map:
+        if container.env_config_maps:
             yield Finding("warning", f"{text}, unless its ConfigMap sets that variable already.")
         elif program.templates:
             yield Finding("warning", f"{text} with this command:", use_again(program))

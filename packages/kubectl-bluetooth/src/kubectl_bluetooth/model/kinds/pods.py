@@ -72,8 +72,8 @@ class Container(Scaffold):
     limits: Mapping[str, str]
     # The environment variables. The value is None if it comes from `valueFrom`.
     env: Mapping[str, str | None]
-    # Whether `envFrom` names a ConfigMap, which can set any variable.
-    has_env_from_config_map: bool
+    # The name and the prefix of each ConfigMap in `envFrom`, which can set any variable.
+    env_config_maps: tuple[tuple[str, str], ...]
     is_privileged: bool
     # Whether it has `restartPolicy: Always`, which makes an init container a sidecar.
     always_restarts: bool
@@ -95,7 +95,11 @@ class Container(Scaffold):
                 entry["name"]: None if "valueFrom" in entry else entry.get("value", "")
                 for entry in at(container, "env")
             },
-            has_env_from_config_map=any("configMapRef" in source for source in sources),
+            env_config_maps=tuple(
+                (at(source, "configMapRef").get("name", ""), source.get("prefix", ""))
+                for source in sources
+                if "configMapRef" in source
+            ),
             is_privileged=bool(at(container, "securityContext", "privileged")),
             always_restarts=container.get("restartPolicy") == "Always",
             raw=container,

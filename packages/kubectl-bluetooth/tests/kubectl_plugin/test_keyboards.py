@@ -6,7 +6,7 @@ from dataclasses import replace
 from functools import partial
 
 import pytest
-from kubectl_bluetooth.cluster import read_cluster, rollout
+from kubectl_bluetooth.cluster import page_rights, read_cluster, rollout
 from kubectl_bluetooth.commands import listing, switch
 from kubectl_bluetooth.commands.doctor import devices, workloads
 from kubectl_bluetooth.commands.pair import next_step
@@ -86,8 +86,8 @@ def run(monkeypatch, capsys):
         monkeypatch.setattr(read_cluster, "read", house.read)
         monkeypatch.setattr(rollout, "follow", follow)
         monkeypatch.setattr(rollout, "INTERVAL", 0)
-        monkeypatch.setattr(command.page_rights, "steps_to_grant", lambda *_: [])
-        monkeypatch.setattr(command.page_rights, "steps_to_revoke", lambda *_: [])
+        monkeypatch.setattr(page_rights, "steps_to_grant", lambda *_: [])
+        monkeypatch.setattr(page_rights, "steps_to_revoke", lambda *_: [])
         terminal, refusal = Person(answers), ""
         try:
             start = switch.switch if isinstance(options, switch.Options) else command.use

@@ -1,7 +1,8 @@
 """Generates households from a seed, in which the real scheduler gives controllers to programs.
 
 A household has its own nodes and its own namespace, so that many can share one control plane. This
-module stands in for the operators, and `standin` for the kubelets.
+module stands in for the operators, and `standin` for the kubelets. The claims come from the
+function that `use` calls.
 """
 
 from __future__ import annotations
@@ -12,19 +13,20 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any
 
-from kubectl_bluetooth.model.claims.selection import Selection
+from kubectl_bluetooth.model.claims.selection import DEVICE_CLASS, Selection
 from kubectl_bluetooth.model.claims.template import template
 from kubectl_bluetooth.model.objects import GROUP, Peripheral, address_of
 from kubectl_bluetooth.model.snapshot import Snapshot, key_of, results
 from kubectl_bluetooth.model.workloads import Workload
 
 from harness.cluster import standin
-from harness.cluster.client import ApiClient, Object
+from harness.cluster.client import DRY_RUN, ApiClient, Object
 from harness.cluster.scheduling import DISCONNECTED, NO_INPUT_NODE, NODES, device, resource_slice
 from harness.waiting import wait_until
 
 _DRA = "/apis/resource.k8s.io/v1"
 _PERIPHERALS = f"/apis/{GROUP}/v1alpha1/peripherals"
+_VOLUMES = "/api/v1/persistentvolumes"
 _HOSTNAME = "kubernetes.io/hostname"
 # What a program asks for. A number is a number of players. The last three are not claims of `use`.
 _WISHES = (
@@ -32,6 +34,12 @@ _WISHES = (
     *("all", "exactly two", "standing 2"),
 )
 _TIMEOUT = 120.0  # seconds
+_DEDICATED = {"key": "dedicated", "value": "tv", "effect": "NoSchedule"}
+# The taints of a node without heartbeats.
+_UNHEARD = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
+_CLAIM_COUNT = "count/resourceclaims.resource.k8s.io"
+# The scheduler's words for a node without enough controllers, with a taint, or without a volume.
+_REFUSALS = ("cannot allocate", "untolerated taint", "PersistentVolume's node affinity")
 
 
 @dataclass
@@ -45,7 +53,10 @@ class Pad:
 
 
 class Household:
-    """One or two nodes with up to five controllers, and two or three Deployments."""
+    """One or two nodes with up to five controllers, and two or three Deployments.
+
+    A node can have a taint, a program a volume on one node, and the namespace a quota for devices.
+    """
 
     def __init__(self, api: ApiClient, seed: int) -> None:
         self._api = api
@@ -56,12 +67,23 @@ class Household:
         self.nodes = [f"{self.name}-{room}" for room in rooms]
         self.pads: dict[str, Pad] = {}
         self.wishes: dict[str, str] = {}
+        # The tainted nodes, the programs that tolerate that, and the node of each program's volume.
+        self.tainted: list[str] = []
+        self.tolerating: list[str] = []
+        self.volumes: dict[str, str] = {}
+        # The most devices that all claims may ask for together, or 0 without a quota.
+        self.quota = self.dice.choice((0, 0, 0, 0, 0, 2, 4, 4, 5))
+        self._claims: dict[str, Object] = {}
+        self._own_core = f"/api/v1/namespaces/{self.name}"
         self._deployments = f"/apis/apps/v1/namespaces/{self.name}/deployments"
         self._pods = f"/api/v1/namespaces/{self.name}/pods"
         self._own_dra = f"{_DRA}/namespaces/{self.name}"
 
     def __str__(self) -> str:
-        return f"HOUSEHOLD={self._seed}: {self.pads}, {self.wishes}"
+        return (
+            f"HOUSEHOLD={self._seed}: {self.pads}, {self.wishes}, tainted: {self.tainted},"
+            f" tolerating: {self.tolerating}, volumes: {self.volumes}, quota: {self.quota}"
+        )
 
     @contextmanager
     def lived_in(self) -> Iterator[None]:
@@ -82,6 +104,7 @@ class Household:
                     self._add_program(name)
                     self.settle()
                 self._pass_a_day()
+                self._add_quota()
                 yield
                 for name in self.wishes:
                     self.scale(name, 0)
@@ -90,6 +113,9 @@ class Household:
             for node in self.nodes:
                 api.delete(f"{_DRA}/resourceslices/{node}")
                 api.delete(f"{NODES}/{node}")
+            for name in self.volumes:
+                api.delete(f"{self._own_core}/persistentvolumeclaims/{name}")
+                api.delete(f"{_VOLUMES}/{self.name}-{name}")
             for name in self.pads:
                 api.delete(f"{_PERIPHERALS}/{name}")
 
@@ -104,14 +130,29 @@ class Household:
         The scheduler tries a pod again only after up to ten seconds. It tries a new pod at once, so
         the waiting pods are replaced.
         """
-        for pod in self._decided_pods():
+        for pod in self.decided_pods():
             if "nodeName" not in pod["spec"]:
                 self._api.call("DELETE", f"{self._pods}/{pod['metadata']['name']}")
-        self._decided_pods()
+        self.decided_pods()
         self._publish_peripherals()
         return self._read()
 
-    def _decided_pods(self) -> list[Object]:
+    def exceeds_quota(self, name: str) -> bool:
+        """Ask the API server whether the quota would refuse a further claim of a program."""
+        claim = {"metadata": {"name": "probe"}, "spec": self._claims[name]}
+        error = self._api.call("POST", f"{self._own_dra}/resourceclaims{DRY_RUN}", claim).error
+        return "exceeded quota" in str(error)
+
+    def decided_pods(self) -> list[Object]:
+        """Wait until each pod runs or cannot start, and return the pods."""
+
+        def is_decided(pod: Object) -> bool:
+            is_generated = "resourceClaimTemplateName" in pod["spec"]["resourceClaims"][0]
+            lacks_claim = is_generated and "resourceClaimStatuses" not in pod["status"]
+            if lacks_claim and "deletionTimestamp" not in pod["metadata"]:
+                return self.exceeds_quota(pod["metadata"]["labels"]["app"])
+            return _is_decided(pod)
+
         def look() -> tuple[list[Object], bool]:
             replicas = {
                 item["metadata"]["name"]: item["spec"]["replicas"]
@@ -121,15 +162,33 @@ class Household:
             names = sorted(pod["metadata"]["labels"]["app"] for pod in pods)
             expected = sorted(name for name, count in replicas.items() for _ in range(count))
             uids = {pod["metadata"]["uid"] for pod in pods}
+            claims = self._items(f"{self._own_dra}/resourceclaims")
             is_released = all(
                 {user["uid"] for user in claim["status"].get("reservedFor", ())} <= uids
                 and ("reservedFor" in claim["status"]) == ("allocation" in claim["status"])
-                for claim in self._items(f"{self._own_dra}/resourceclaims")
+                for claim in claims
             )
-            return pods, names == expected and is_released and all(map(_is_decided, pods))
+            is_complete = names == expected and is_released and self._is_counted(pods, claims)
+            # The last look shows that no pod has got its claim while the quota was asked.
+            return pods, is_complete and all(map(is_decided, pods)) and self._is_counted(
+                pods, claims
+            )
 
         pods, _ = wait_until(look, str(self), accept=lambda found: found[1], seconds=_TIMEOUT)
         return pods
+
+    def _is_counted(self, pods: list[Object], claims: list[Object]) -> bool:
+        """Return whether a quota counts exactly these claims, and each pod knows its own claim."""
+        statuses = (pod["status"].get("resourceClaimStatuses", ()) for pod in pods)
+        of_pods = {status["resourceClaimName"] for own in statuses for status in own}
+        generated = {
+            claim["metadata"]["name"] for claim in claims if "ownerReferences" in claim["metadata"]
+        }
+        return all(
+            quota["status"].get("used", {}).get(_CLAIM_COUNT) == str(len(claims))
+            and generated == of_pods
+            for quota in self._items(f"{self._own_core}/resourcequotas")
+        )
 
     def _read(self) -> Snapshot:
         def listed(path: str, kind: str) -> list[Object]:
@@ -149,6 +208,9 @@ class Household:
                 *own(f"{_DRA}/resourceslices", "ResourceSlice"),
                 *own(_PERIPHERALS, "Peripheral"),
                 *own(NODES, "Node"),
+                *listed(f"{self._own_core}/resourcequotas", "ResourceQuota"),
+                *listed(f"{self._own_core}/persistentvolumeclaims", "PersistentVolumeClaim"),
+                *listed(_VOLUMES, "PersistentVolume"),
             ]
         )
 
@@ -173,6 +235,51 @@ class Household:
                 pad.is_on = False
                 pad.fault = dice.choice(["KeyMissing", "KeyMissing", "NotTrusted"])
         self._publish_slices()
+        if dice.random() < 0.3:
+            self._taint(dice.choice(self.nodes))
+
+    def _taint(self, node: str) -> None:
+        """Add a taint to a node, beside the taints that Kubernetes changes at any time."""
+
+        def add() -> bool:
+            stored = self._api.call("GET", f"{NODES}/{node}").body
+            stored["spec"]["taints"] = [*stored["spec"].get("taints", ()), _DEDICATED]
+            return self._api.call("PUT", f"{NODES}/{node}", stored).error is None
+
+        wait_until(add, f"a taint on {node}")
+        self.tainted.append(node)
+
+    def _add_quota(self) -> None:
+        """Limit the devices. The claims that exist already can be over that limit."""
+        if not self.quota:
+            return
+        devices = f"{DEVICE_CLASS}.deviceclass.resource.k8s.io/devices"
+        spec = {"hard": {devices: str(self.quota), _CLAIM_COUNT: "100"}}
+        quota = {"metadata": {"name": "pads"}, "spec": spec}
+        self._api.create(f"{self._own_core}/resourcequotas", quota)
+
+    def _add_volume(self, name: str) -> Object:
+        """Bind a volume of one node for a program, and return the entry for its pod."""
+        node = self.volumes[name] = self.dice.choice([*self.nodes, *self.nodes, "cellar"])
+        size = {"storage": "1Gi"}
+        common = {"accessModes": ["ReadWriteOnce"], "storageClassName": ""}
+        term = {"matchExpressions": [{"key": _HOSTNAME, "operator": "In", "values": [node]}]}
+        place = {
+            "local": {"path": "/srv"},
+            "nodeAffinity": {"required": {"nodeSelectorTerms": [term]}},
+        }
+        volume = f"{self.name}-{name}"
+        spec = {**common, **place, "capacity": size}
+        self._api.create(_VOLUMES, {"metadata": {"name": volume}, "spec": spec})
+        claims = f"{self._own_core}/persistentvolumeclaims"
+        wanted = {**common, "volumeName": volume, "resources": {"requests": size}}
+        self._api.create(claims, {"metadata": {"name": name}, "spec": wanted})
+        wait_until(
+            lambda: self._api.call("GET", f"{claims}/{name}").body["status"]["phase"] == "Bound",
+            f"the volume {volume}",
+            seconds=_TIMEOUT,
+        )
+        return {"name": "saves", "persistentVolumeClaim": {"claimName": name}}
 
     def _publish_slices(self) -> None:
         """List the connected devices first, as the operator does."""
@@ -216,6 +323,7 @@ class Household:
         wish = self.wishes[name] = dice.choice(_WISHES)
         made = self._template(Workload(self.name, "deployment", name), wish)
         _write_by_hand(made["spec"]["spec"]["devices"], wish)
+        self._claims[name] = made["spec"]["spec"]
         field = "resourceClaimTemplateName"
         if "standing" in wish:
             field = "resourceClaimName"
@@ -224,13 +332,18 @@ class Household:
         selector = {"house": self.name}
         if dice.random() < 0.25:
             selector[_HOSTNAME] = dice.choice(self.nodes)
+        tolerated = list(_UNHEARD)
+        if dice.random() < 0.5:
+            self.tolerating.append(name)
+            tolerated.append(_DEDICATED["key"])
         pod = {
             "containers": [
                 {"name": "main", "image": "x", "resources": {"claims": [{"name": "c"}]}}
             ],
             "resourceClaims": [{"name": "c", field: made["metadata"]["name"]}],
             "nodeSelector": selector,
-            "tolerations": [{"operator": "Exists"}],
+            "tolerations": [{"key": key, "operator": "Exists"} for key in tolerated],
+            "volumes": [self._add_volume(name)] if dice.random() < 0.2 else [],
         }
         labels = {"app": name}
         spec = {
@@ -265,7 +378,7 @@ def _is_decided(pod: Object) -> bool:
         return False
     messages = (condition.get("message", "") for condition in pod["status"].get("conditions", ()))
     is_refused = "nodeName" not in pod["spec"] and any(
-        "cannot allocate" in text for text in messages
+        words in text for text in messages for words in _REFUSALS
     )
     return bool(pod["status"]["phase"] == "Running" or is_refused)
 

@@ -7,6 +7,7 @@ packages/kubectl-bluetooth/tests/kubectl_plugin/test_forecast.py.
 import os
 import random
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 
 import pytest
 from kubectl_bluetooth.model.claims.single_claim import device_class
@@ -100,9 +101,21 @@ def check_restart(house, workload):
         assert bool(found.gains) == has_gained, found.gains
 
 
+def check_quota(house, now, workload):
+    """The quota refuses the claim, even after the stops that would be enough without the quota."""
+    unlimited = ask(replace(now, quotas={}), workload).best
+    for other in (*unlimited.holders, *unlimited.rivals, workload):
+        house.scale(other.name, 0)
+    house.decided_pods()
+    assert house.exceeds_quota(workload.name)
+
+
 def check_switch(house, workload):
     now = house.settle()
     found = ask(now, workload)
+    if found.obstacle is not None and "quota" in found.obstacle.text:
+        check_quota(house, now, workload)
+        return
     if found.obstacle is not None:
         after = start(house, workload, now.workloads)
         got = allocated_to(after, program_of(after, workload))

@@ -111,7 +111,7 @@ def forecast(cluster: Snapshot, program: Program, instead: Devices | None = None
     try:
         alone = search.outcome(may_stop_others=False)
         best = search.outcome(may_stop_others=True)
-        if not demand.unmodelled:
+        if alone.replicas and not demand.unmodelled:
             gains += improvements(cluster, program, demand, search.free(()))
     except TooManyChoicesError:
         doubt = _doubt("too many requests")

@@ -192,6 +192,8 @@ ADVICE = {
     "player 2 is off": (household("red blue:off", game=App("4", "red blue")), "ok", "It has red", ""),
     "player 1 can be exchanged": (household("blue red:off", game=App("4", "red blue", can_exchange=True)), "ok", "It has blue", ""),
     "but not with this model": (household("blue:odd red:off", game=App("4", "red blue", can_exchange=True)), "warning", "Player 1 is red", GAME.switch),
+    "nor with a pad whose hidraw file the game has": (household("blue:hidraw red:off:hidraw", game=App("4", "red blue", can_exchange=True)), "warning", "Player 1 is red", GAME.switch),
+    "a friend's pad under Flux": (household("red blue", game=App("4", "red", metadata={"labels": {"kustomize.toolkit.fluxcd.io/name": "a"}})), "problem", "has room", f"{RESTART} --field-manager=flux-client-side-apply"),
     "player 1 is named": (household("blue red:off", game=App("red blue", "red blue")), "ok", "It has blue", ""),
     "a pad is being unpaired": (household("red blue:unpairing", game=App("4", "red blue")), "problem", "blue .* being unpaired", RESTART),
     "a free pad replaces the faulty one": (household("blue red:refused", game=App(has="red")), "problem", "while blue", GAME.switch),

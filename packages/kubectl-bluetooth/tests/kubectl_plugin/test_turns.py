@@ -117,6 +117,9 @@ SWITCHES = {
     "player 1 is off": (home("blue red:off", game=App("4", "red blue")), None, YES, "restart game", 0, ""),
     "the game has only the pad in the drawer": (home("red blue:off", game=App("2", "blue"), kodi=App(has="red")), None, YES, "stop game, stop kodi, start game 1", 0, ""),
     "the last program is still ending": (home("red", game=stopped(), kodi=stopped(has="red", phase="ending")), None, {}, "start game 1", 0, "Wait until"),
+    "its own last pod is still ending": (home("red", game=stopped(phase="ending")), None, {}, "start game 1", 0, "Wait until"),
+    "a restart under Flux": (home("red blue", game=App("4", "red", metadata=FLUX)), "y", {}, "restart game --field-manager=flux-client-side-apply", 0, ""),
+    "a record under Flux": (home("red", game=stopped(), kodi=App(has="red", replicas=2, metadata=FLUX)), "y", {}, "record kodi 2 --field-manager=flux-client-side-apply, stop kodi, start game 1", 0, "value to null"),
     "one pad refuses its key": (home("red blue:refused", game=stopped("red blue"), kodi=App("2", "red blue")), None, YES, "stop kodi, start game 1", 0, ""),
     "a named pad is gone": (home("red", game=stopped("red blue"), kodi=App(has="red")), None, YES, "", 3, "its other controllers, run:\n.*use deployment/game -n games red\n"),
     "the game sets nodeName": (home("red", game=stopped(pod={"nodeName": "den"}), kodi=App(has="red")), None, YES, "", 3, "nodeName"),
@@ -154,6 +157,17 @@ def test_switch_stops_nothing_unless_the_user_may_make_every_step(run, forbidden
     with pytest.raises(turns.KubectlError):
         run(lambda: made, None, switching(yes=True))
     assert made.changes == []
+
+
+def test_switch_goes_on_after_failed_reads(run):
+    made = home("red blue", **FILM)()
+    made.failing_reads = 2
+    check(run(lambda: made, "y", switching()), "stop kodi, start game 1", 0, "Trying again")
+
+
+def test_switch_stops_and_starts_a_statefulset_that_is_not_ready(run):
+    make = home("red blue", doom=App("4", "red", is_ready=False, **KEEPS))
+    check(run(make, "y", switching_to_statefulset), "stop doom, start doom 1", 0, "")
 
 
 def test_switch_goes_back_if_the_game_does_not_start(run):
@@ -248,6 +262,7 @@ USES = {
     "the user lacks the right": (home("red", game=App(has="red"), kodi=App(), forbidden=["kodi"]), "y", "", 3, "Forbidden"),
     "a Job waits": (home("red", game=App(has="red"), backup=JOB), "y", "", 3, "job games/backup waits"),
     "the game leaves its pad to Kodi": (home("red blue", game=App("blue", "red"), kodi=App("red")), None, "", 0, ""),
+    "its StatefulSet has a partition": (home("red", game=App(has="red", kind="StatefulSet", spec={"updateStrategy": {"rollingUpdate": {"partition": 1}}})), "y", "", 3, 'has a partition.*"partition":0'),
     "a claim with constraints": (home("red", game=App(claim={"constraints": [{}]}), kodi=App(has="red")), None, "", 0, "not known"),
 }  # fmt: skip
 

@@ -28,7 +28,10 @@ def component(kubectl: Callable[..., str], **settings: str) -> str:
     """Return the objects of the component web, with its ConfigMap patched as the manual says."""
     metadata = {"name": "bluetooth-web", "namespace": "bluetooth-web"}
     patch = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": settings}
-    content = {"components": ["components/web"], "patches": [{"patch": json.dumps(patch)}]}
+    components = ["components/web"]
+    if re.search("restart|play", settings.get("ALLOW", "")):
+        components.append("components/web/programs")
+    content = {"components": components, "patches": [{"patch": json.dumps(patch)}]}
     with TemporaryDirectory() as folder:
         shutil.copytree(DEPLOY / "components", Path(folder, "components"))
         Path(folder, "kustomization.yaml").write_text(json.dumps(content))

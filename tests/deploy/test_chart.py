@@ -11,6 +11,7 @@ import pytest
 import yaml
 
 from harness.pages import block
+from harness.scenario.web import component
 from tools import conda, manifests
 from tools.images import build
 from tools.manifests import CRDS, DEPLOY, INSTALL, SAMPLES
@@ -219,6 +220,17 @@ def test_the_values_of_the_page_arrive_and_restart_it(deployed):
     made["metadata"]["namespace"] = "default"
     deployed.kubectl(*APPLY, "--dry-run=server", "-f", "-", stdin=json.dumps(made))
     assert re.search("checksum/settings: .*", text)[0] not in rendered({"web": web})
+
+
+@pytest.mark.parametrize(
+    "allow", [[], ["block", "unpair"], ["restart"], ["block", "play"]], ids=str
+)
+def test_the_page_reads_nodes_and_slices_only_with_restart_or_play(control_plane, allow):
+    chart = rendered({"web": {"enabled": True, "allow": allow}})
+    built = component(control_plane.kubectl, ALLOW=",".join(allow))
+    key = "ClusterRoleBinding", "bluetooth-web-programs"
+    assert comparable(chart)[key] == comparable(built)[key]
+    assert ("subjects" in comparable(chart)[key]) is bool({"restart", "play"} & set(allow))
 
 
 @pytest.mark.parametrize(

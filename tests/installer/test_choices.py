@@ -162,6 +162,10 @@ def test_an_edit_of_the_pages_configmap_is_kept_until_an_option_changes_it(node)
     named = "--field-selector=metadata.name=bluetooth-web-household"
     (binding,) = node.kubectl.get("rolebindings", "-A", named)["items"]
     assert binding["metadata"]["namespace"] == "kube-public"
+    for allow, is_bound in (("play", True), ("unpair", False)):
+        node.succeed(f"./install --set web.allow={allow}")
+        reads = node.kubectl.get("clusterrolebinding", "bluetooth-web-programs")
+        assert bool(reads.get("subjects")) is is_bound
 
 
 @pytest.mark.long("installer")

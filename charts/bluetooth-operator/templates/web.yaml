@@ -40,6 +40,8 @@
 {{- $_ := set $object "data" $data -}}
 {{- else if and (eq $object.kind "RoleBinding") (eq $object.metadata.name "bluetooth-web-household") -}}
 {{- $_ := set $object.metadata "namespace" $web.household -}}
+{{- else if and (eq $object.kind "ClusterRoleBinding") (eq $object.metadata.name "bluetooth-web-programs") (regexMatch "restart|play" $data.ALLOW) -}}
+{{- $_ := set $object "subjects" (list (dict "kind" "ServiceAccount" "name" "bluetooth-web" "namespace" "bluetooth-web")) -}}
 {{- else if and (eq $object.kind "Service") $expose -}}
 {{- $_ := set $object.spec "type" "NodePort" -}}
 {{- with $web.port }}{{ $_ := set (first $object.spec.ports) "nodePort" (int .) }}{{ end -}}

@@ -18,6 +18,8 @@ from .kubectl import Kubectl, KubectlError, Object
 
 _RBAC = "rbac.authorization.k8s.io"
 _GUARDS = ("validatingadmissionpolicies", "validatingadmissionpolicybindings")
+# With resourceNames, these verbs allow only a request whose field selector has that name.
+_WATCH = ("list", "watch")
 
 
 class Right(NamedTuple):
@@ -116,7 +118,7 @@ def steps_to_grant(kubectl: Kubectl, workload: Workload) -> Iterator[Step]:
         if not _is_allowed(right, found) or not _may_bind(kubectl):
             continue
         wanted = objects(right, workload, *found)
-        if [*map(_owners, _existing(kubectl, right, workload))] != [*map(_owners, wanted)]:
+        if [*map(_content, _existing(kubectl, right, workload))] != [*map(_content, wanted)]:
             text = json.dumps({"apiVersion": "v1", "kind": "List", "items": wanted})
             apply = partial(kubectl.run, "apply", "--server-side", "--filename=-", stdin=text)
             yield f"Let the web page {right.verb} {workload}", apply
@@ -140,11 +142,11 @@ def _rules(right: Right, workload: Workload) -> list[Object]:
 
     plural = f"{workload.kind}s"
     if right is RESTART:
-        return [rule(plural, "get", "patch")]
+        return [rule(plural, "get", "patch", *_WATCH)]
     # A Peripheral forgets its pod before Kubernetes releases the claim. Without the claims, the
     # page would start a game too early, and the game would get only some of the gamepads.
-    claims = {"apiGroups": ["resource.k8s.io"], "resources": ["resourceclaims"], "verbs": ["list"]}
-    return [rule(plural, "get"), rule(f"{plural}/scale", "patch"), claims]
+    claims = {"apiGroups": ["resource.k8s.io"], "resources": ["resourceclaims"], "verbs": [*_WATCH]}
+    return [rule(plural, "get", *_WATCH), rule(f"{plural}/scale", "patch"), claims]
 
 
 def _is_allowed(right: Right, found: list[Object]) -> bool:
@@ -172,5 +174,7 @@ def _existing(kubectl: Kubectl, right: Right, workload: Workload) -> list[Object
         return []
 
 
-def _owners(item: Object) -> list[str]:
-    return [owner["uid"] for owner in item["metadata"].get("ownerReferences", ())]
+def _content(item: Object) -> tuple[list[str], list[Object]]:
+    """Return the owners and the rules, in which a Role or a RoleBinding can be out of date."""
+    owners = [owner["uid"] for owner in item["metadata"].get("ownerReferences", ())]
+    return owners, item.get("rules", [])

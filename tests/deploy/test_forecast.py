@@ -15,7 +15,6 @@ from kubectl_bluetooth.model.forecast.forecast import forecast
 from kubectl_bluetooth.model.forecast.gains import playable
 from kubectl_bluetooth.model.forecast.turn import Restart, Start, Stop, to_play, to_restart
 from kubectl_bluetooth.model.programs import allocated_to, program_of
-from kubectl_bluetooth.model.snapshot import Snapshot
 from kubectl_bluetooth.model.workloads import Workload
 
 from harness.cluster import controlplane
@@ -76,23 +75,31 @@ def carry_out(house, turn):
     return got
 
 
-def check_page(now, workload, found):
-    """The page reads no taints and no nodes, but otherwise knows whether a restart helps."""
-    if any(now.fault_of(controller) for controller in now.controllers):
-        return
-    peripherals = [known.raw for known in now.peripherals.values()]
-    objects = peripherals, [*now.templates.values()], now.workloads
-    on_page = ask(Snapshot.partial(*objects, [*now.claims.values()]), workload)
-    assert (bool(on_page.gains), on_page.obstacle is None) == (
-        bool(found.gains),
-        found.obstacle is None,
-    )
+def check_page(now, workload):
+    """The page reads no pods, quotas and volumes. Without the last two, it plans as the plugin."""
+
+    def answer(cluster):
+        found = ask(cluster, workload)
+        if found.obstacle is not None:
+            return "refused"
+        gains = [names(gain.controllers) for gain in found.gains]
+        turn = to_play(cluster, found)
+        changes = [
+            type(move).__name__ + str(move.workload)
+            for move in turn.moves
+            if isinstance(move, Stop | Start | Restart)
+        ]
+        return gains, changes, names(turn.outcome.controllers)
+
+    common = replace(now, quotas={}, volume_claims={}, volumes={})
+    on_page = replace(common, pods={}, events=(), is_partial=True)
+    assert answer(on_page) == answer(common), workload
 
 
 def check_restart(house, workload):
     now = house.settle()
     found = ask(now, workload)
-    check_page(now, workload, found)
+    check_page(now, workload)
     if not found.has:
         return
     got = carry_out(house, to_restart(now, found))

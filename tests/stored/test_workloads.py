@@ -11,6 +11,7 @@ from unittest import mock
 import pytest
 from bluetooth_operator.claims.parameters import Parameters
 from bluetooth_web.programs import Programs
+from draplugin.kube import Reflector
 from draplugin.parameters import decode
 from kubectl_bluetooth.commands.use.command import Options
 
@@ -87,19 +88,23 @@ async def test_the_page_finds_the_workload_by_its_template(objects):
     workload, template, *_ = objects
     kind, name = workload["kind"], workload["metadata"]["name"]
 
-    async def templates(_, *, label_selector):
-        return [template] if label_selector in template["metadata"]["labels"] else []
+    async def listed(resource, _, query, keep):
+        is_selected = dict(query).get("labelSelector") in template["metadata"]["labels"]
+        return [template] if resource.kind == template["kind"] and is_selected else [], "1"
 
     async def review(_, asked):
-        is_restart = asked["spec"]["resourceAttributes"].get("subresource") != "scale"
-        return {"status": {"allowed": is_restart}}
+        attributes = asked["spec"]["resourceAttributes"]
+        return {"status": {"allowed": attributes["verb"] == "patch"}}
 
-    cluster = mock.Mock(clock=lambda: NOW)
-    cluster.settings.allowed, cluster.api.list = {"restart"}, templates
+    cluster = mock.Mock(clock=lambda: NOW, further_watches=set())
+    cluster.settings.allowed, cluster.api.list_with_version = {"restart"}, listed
+    cluster.notify = lambda: setattr(cluster, "version", object())
     cluster.peripherals.items = {}
     cluster.api.impersonating.return_value.create = review
-    get = cluster.api.impersonating.return_value.get = mock.AsyncMock(return_value=workload)
-    programs = await Programs(cluster).read(is_fresh=True)
+    stored = workload | {"metadata": workload["metadata"] | {"resourceVersion": "1"}}
+    get = cluster.api.impersonating.return_value.get = mock.AsyncMock(return_value=stored)
+    with mock.patch.object(Reflector, "start"):
+        programs = await Programs(cluster).read(is_fresh=True)
     assert list(programs) == [f"{NAMESPACE}.{kind.lower()}.{name}"]
     resource, *place = get.call_args.args
     assert (resource.kind, place) == (kind, [name, NAMESPACE])

@@ -70,8 +70,6 @@ OUTCOMES = {
 @pytest.mark.parametrize("case", OUTCOMES)
 def test_what_the_game_gets_and_who_is_in_its_way(case, view):
     cluster, *expected = OUTCOMES[case]
-    if view is as_the_page_sees and case == "a tainted pad is left out":
-        pytest.skip("the page cannot read taints")
     found = forecast_of(view(cluster))
     assert found.obstacle is None
     assert [

@@ -9,7 +9,6 @@ from kubectl_bluetooth import __main__
 from kubectl_bluetooth.commands.use import command, hidraw_option
 from kubectl_bluetooth.model.claims.printed_claim import for_device, with_parameters
 from kubectl_bluetooth.model.claims.selection import Selection
-from kubectl_bluetooth.model.claims.selector_mismatch import ATTRIBUTES, fits
 from kubectl_bluetooth.model.snapshot import Snapshot, devices_of
 from kubectl_bluetooth.problem import USAGE, Problem
 
@@ -109,11 +108,6 @@ def test_the_notes_warn_and_say_if_no_selected_device_has_the_attribute(devices,
 
 def test_nothing_is_said_about_devices_that_the_user_may_not_read():
     assert "None of" not in " ".join(hidraw_option.notes(Snapshot(), with_hidraw()))
-
-
-def test_the_page_does_not_rule_out_a_selector_for_the_attribute():
-    (controller,) = Snapshot.partial([READY], [], {}).controllers
-    assert fits([f"has({ATTRIBUTES}.hidraw)"], controller.attributes)
 
 
 def test_the_option_is_read_back():

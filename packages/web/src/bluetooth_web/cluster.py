@@ -45,6 +45,11 @@ class Cluster:
             api, SECRETS, settings.namespace, field_selector=f"type={login_secret.TYPE}"
         )
         self._copies = (self.adapters, self.peripherals, self.requests, self.logins)
+        #: The running watches of the `Listing`s, which come and go with the programs.
+        self.further_watches: set[Reflector] = set()
+        #: A number that grows with each change of what a page shows, and the time of that change.
+        self.version = 0
+        self.changed_at = clock()
         #: A handler holds this lock from reading the cached PairingRequests until the cache
         #: contains the write that it has based on them.
         self.requests_lock = asyncio.Lock()
@@ -56,9 +61,10 @@ class Cluster:
     async def running(self) -> AsyncIterator[None]:
         """Run the watches and the health check of the API server within the context."""
         async with AsyncExitStack() as stack:
+            stack.push_async_callback(self._stop_further_watches)
             for copy in self._copies:
-                copy.subscribe(lambda _: self._notify())
-                copy.subscribe_to_lists(self._notify)
+                copy.subscribe(lambda _: self.notify())
+                copy.subscribe_to_lists(self.notify)
                 await stack.enter_async_context(copy)
             asking = asyncio.create_task(self._check_health())
             stack.callback(asking.cancel)
@@ -111,10 +117,16 @@ class Cluster:
         """Wait at most two seconds until the watch cache `copy` contains the write of an object."""
         await self.until(lambda: copy.includes(written["metadata"]["resourceVersion"]))
 
-    def _notify(self) -> None:
+    def notify(self) -> None:
         """Wake every task that waits for a change of the caches."""
+        self.version += 1
+        self.changed_at = self.clock()
         self._changed.set()
         self._changed = asyncio.Event()
+
+    async def _stop_further_watches(self) -> None:
+        while self.further_watches:
+            await self.further_watches.pop().stop()
 
     async def _check_health(self) -> None:
         """Poll the API server forever, and list all objects again after each outage."""
@@ -127,7 +139,7 @@ class Cluster:
                 self._is_silent = True
                 continue
             if self._is_silent:
-                for copy in self._copies:
+                for copy in (*self._copies, *self.further_watches):
                     copy.relist()
             self._is_silent = False
 

@@ -1,24 +1,35 @@
 """Decides what the page offers for a program: "Play", or a restart for one controller.
 
-The forecast and the steps are the same as for the kubectl plugin. This module adds the limits of
-the page's rights, and words for people who do not know Kubernetes. These words name no controller,
-because a program can have controllers on radios that the page must not show.
+The forecast, the steps and the reasons to refuse them are the same as for the kubectl plugin. This
+module adds the limits of the page's rights, and words for people who do not know Kubernetes. These
+words name only controllers that the page shows, because a program can have others on other radios.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from dataclasses import dataclass
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
 
-from kubectl_bluetooth.model.claims.selection import DEVICE_CLASS
 from kubectl_bluetooth.model.forecast.forecast import Forecast, forecast
-from kubectl_bluetooth.model.forecast.placement import HOSTNAME
-from kubectl_bluetooth.model.forecast.turn import Restart, Turn, stopped_by, to_play, to_restart
-from kubectl_bluetooth.model.snapshot import devices_of, options, requests
-from kubectl_bluetooth.model.volumes import loses_volumes
+from kubectl_bluetooth.model.forecast.matching import wants
+from kubectl_bluetooth.model.forecast.turn import Restart, Turn, refusal, to_play, to_restart
+from kubectl_bluetooth.model.objects import is_address
+from kubectl_bluetooth.model.snapshot import Snapshot
+from kubectl_bluetooth.model.workloads import Workload
 
 from .programs import Program, key_of
 from .views import Controller
+
+# What the page says for each cause of a `Refusal`.
+_REFUSALS = {
+    "volumes": "Closing {name} would delete its saved data.",
+    "stuck": "{name} cannot be closed or started at the moment.",
+    "undone": "Something else decides when {name} runs.",
+    "rival": (
+        "{name} waits for its controllers, and would take them first. This page is not allowed to"
+        " close {name}."
+    ),
+}
 
 
 @dataclass(frozen=True)
@@ -30,11 +41,30 @@ class Offer:
     refusal: str = ""
     # Whether the forecast is only a guess.
     is_unsure: bool = False
+    # The controllers whose problems are the reason for the refusal.
+    faulty: Sequence[Controller] = ()
+    # Whether the refusal says which controller the household has to pair.
+    is_for_pairing: bool = False
 
-    @property
-    def closes(self) -> list[str]:
-        """The names of the other programs that the steps stop."""
-        return [workload.name for workload in self.turn.stopped_others]
+    def needs_administrator(self, allowed: Collection[str]) -> bool:
+        """Return whether the household cannot end the refusal with these allowed actions."""
+        if any(controller.state == "blocked" for controller in self.faulty):
+            return "block" not in allowed
+        return not (self.faulty or self.is_for_pairing)
+
+    def closes(self, shown: Mapping[str, Controller]) -> list[tuple[str, list[Controller]]]:
+        """Return the name of each other program that the steps stop, and what it hands over."""
+
+        def handed_over(workload: Workload) -> list[Controller]:
+            share = self.turn.outcome.holders.get(workload, ())
+            return [shown[found.name] for found in share if found.name in shown]
+
+        return [(workload.name, handed_over(workload)) for workload in self.turn.stopped_others]
+
+    def left_asleep(self, shown: Mapping[str, Controller]) -> list[Controller]:
+        """Return the sleeping controllers that suit the program, and stay with other programs."""
+        names = (left.controller.name for left in self.turn.left_asleep)
+        return [shown[name] for name in names if name in shown]
 
     @property
     def restarts(self) -> bool:
@@ -59,28 +89,27 @@ class Offer:
         return workload in self.turn.scaled or Restart(workload) in self.turn.moves
 
 
-def play_offer(program: Program) -> Offer:
-    """Return the steps that let a program play now."""
-    found = forecast(program.objects, program.known)
+def play_offer(program: Program, shown: Mapping[str, Controller]) -> Offer:
+    """Return the steps that let a program play now. `shown` are the controllers of the page."""
+    found = program.forecast()
     turn = to_play(program.objects, found, may_patch=program.may_restart)
     if found.obstacle is not None:
-        return Offer(program, turn, f"{program.name} cannot get its controllers. {_cause(program)}")
-    return Offer(program, turn, _refusal(program, turn), _is_unsure(program, found))
+        return _with_cause(Offer(program, turn), list(shown.values()))
+    return _offer(program, found, turn)
 
 
 def restart_offer(program: Program, controller: Controller) -> Offer | None:
     """Return the restart that lets a program use or release a controller; None if none helps."""
-    objects = program.objects
-    if controller.is_free:
-        objects = objects.with_connected(controller.name)  # the page says to switch it on
-    elif not program.has(controller):
+    if not program.can_forecast or not program.could_use(controller):
         return None
-    found = forecast(objects, program.known)
+    if not (controller.is_free or program.has(controller)):
+        return None
+    # The page says to switch a free controller on.
+    found = program.forecast(controller.name if controller.is_free else "")
     runs = program.known.replicas if program.known.item is not None else found.has
     if not runs or not found.is_helped_by_restart(controller.name):
         return None
-    turn = to_restart(objects, found, may_patch=program.may_restart)
-    return Offer(program, turn, _refusal(program, turn), _is_unsure(program, found))
+    return _offer(program, found, to_restart(program.objects, found, may_patch=program.may_restart))
 
 
 def restart_offers(programs: Iterable[Program], controller: Controller) -> list[Offer]:
@@ -88,43 +117,89 @@ def restart_offers(programs: Iterable[Program], controller: Controller) -> list[
     return list(filter(None, (restart_offer(program, controller) for program in programs)))
 
 
-def _cause(program: Program) -> str:
-    """Return a sentence that says why a program cannot get its controllers."""
+def players_of(programs: Iterable[Program], controller: Controller) -> list[Program]:
+    """Return the programs that get a free controller with "Play", and not with a mere restart."""
+
+    def gets_it(program: Program) -> bool:
+        found = program.forecast(controller.name)
+        gets = [device.name for device in found.best.controllers]
+        return found.obstacle is None and controller.name in gets
+
+    return [
+        program
+        for program in programs
+        if controller.is_free and program.may_play and program.could_use(controller)
+        if gets_it(program) and restart_offer(program, controller) is None
+    ]
+
+
+def _offer(program: Program, found: Forecast, turn: Turn) -> Offer:
     objects = program.objects
-    shared = [name for name in objects.peripherals if objects.paired(name).belongs_to_node]
-    if forecast(objects.without_sharing(shared), program.known).obstacle is None:
-        return "Its keyboard types on the computer itself, so no program gets it."
-    unreserved = objects.with_reservations(objects.peripherals, program.workload.namespace)
-    if forecast(unreserved, program.known).obstacle is None:
-        return "One of them is reserved for other programs, and this page may not change that."
-    return (
-        "One of them is missing or has a problem, or this page is not allowed to close the program"
-        " that has it."
-    )
-
-
-def _is_unsure(program: Program, found: Forecast) -> bool:
-    """Return whether the forecast has a doubt, or depends on objects that the page cannot read."""
-    pod = program.known.model_pod
-    classes = {
-        option["deviceClassName"]
-        for template in program.known.templates[:1]
-        for request in requests(devices_of(template))
-        for option in options(request)
-    }
-    labels = set(pod["spec"].get("nodeSelector", ()))
-    return bool(found.doubt or classes - {DEVICE_CLASS} or labels - {HOSTNAME})
-
-
-def _refusal(program: Program, turn: Turn) -> str:
+    text = ""
     if program.workload in turn.scaled and not program.may_play:
-        return "This page is not allowed to restart it."
-    for workload in stopped_by(turn.moves):
-        if loses_volumes(program.objects, workload):
-            return f"Closing {workload.name} would delete its saved data."
-    for rival in turn.unstoppable:
-        return (
-            f"{rival.name} waits for its controllers, and would take them first. This page is not"
-            f" allowed to close {rival.name}."
-        )
+        text = "This page is not allowed to restart it."
+    elif refused := refusal(objects, turn):
+        text = _REFUSALS[refused.cause].format(name=refused.workload.name)
+    return Offer(program, turn, text, is_unsure=bool(found.doubt or objects.unreadable))
+
+
+def _with_cause(offer: Offer, shown: Sequence[Controller]) -> Offer:
+    """Add to an offer why its program cannot get its controllers."""
+    program = offer.program
+    if program.missing_names:
+        sentences = " ".join(map(_not_paired, program.missing_names))
+        return replace(offer, refusal=sentences, is_for_pairing=True)
+    if cause := _cause_in_the_cluster(program):
+        return replace(offer, refusal=cause)
+    suitable = list(filter(program.could_use, shown))
+    with_problem = [controller for controller in shown if controller.look == "attention"]
+    faulty = list(filter(program.name_for, with_problem))
+    has_none = not program.selection.named and all(found in with_problem for found in suitable)
+    if has_none:
+        faulty = with_problem
+    if faulty:
+        problems = " ".join(f"{found.label}: {found.problem}" for found in faulty)
+        return replace(offer, refusal=problems, faulty=faulty)
+    for controller in suitable:
+        if controller.users and not _can_be_released(program, controller):
+            users = " and ".join(controller.users)
+            text = f"{controller.label} is used by {users}, which this page may not close."
+            return replace(offer, refusal=text)
+    objects = program.objects
+    wanted = [device for device in objects.controllers if wants(objects, program.known, device)]
+    if has_none and not wanted:
+        text = "No controller that it can use is paired. Pair one."
+        return replace(offer, refusal=text, is_for_pairing=True)
+    return replace(offer, refusal="It cannot get its controllers.")
+
+
+def _not_paired(name: str) -> str:
+    remedy = "Pair it again." if is_address(name) else "Pair it, or give a controller this name."
+    return f"It needs the controller “{name}”, which is not paired. {remedy}"
+
+
+def _can_be_released(program: Program, controller: Controller) -> bool:
+    """Return whether the page can stop all other programs that have a controller."""
+    objects = program.objects
+    device = objects.controller(controller.name)
+    keepers = objects.keepers(device, program.workload) if device is not None else None
+    return keepers is not None and all(map(objects.can_stop, keepers - {program.workload}))
+
+
+def _cause_in_the_cluster(program: Program) -> str:
+    """Return a sentence if a decision of the administrator keeps a program from starting."""
+    objects = program.objects
+
+    def would_start(changed: Snapshot) -> bool:
+        return forecast(changed, program.known).obstacle is None
+
+    shared = [name for name in objects.peripherals if objects.paired(name).belongs_to_node]
+    if would_start(objects.without_sharing(shared)):
+        return "Its keyboard types on the computer itself, so no program gets it."
+    if would_start(objects.with_reservations(objects.peripherals, program.workload.namespace)):
+        return "Its controller is reserved for other programs, and this page may not change that."
+    if would_start(replace(objects, nodes={})):
+        return "It may not start on the computer that has its controllers."
+    if would_start(replace(objects, taint_rules={})):
+        return "The administrator keeps its controllers from programs at the moment."
     return ""

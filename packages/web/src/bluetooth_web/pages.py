@@ -15,7 +15,7 @@ from aiohttp import web
 from jinja2 import Environment, PackageLoader, StrictUndefined
 
 from .cluster import OWN, Cluster
-from .offers import play_offer, restart_offer, restart_offers
+from .offers import play_offer, players_of, restart_offer, restart_offers
 from .views import Controller, Pairing, Radio, taken_by_others
 
 CLUSTER = web.AppKey("cluster", Cluster)
@@ -35,13 +35,14 @@ class Refusal(Exception):  # noqa: N818 - an answer
     """An exception that ends an HTTP request with an error page.
 
     `status` is the HTTP status. `title` and `text` explain the error to the user, and `detail`
-    explains it to the administrator.
+    explains it to the administrator. `back` is the path of the form that the user can correct.
     """
 
     status: int
     title: str
     text: str
     detail: str = ""
+    back: str = ""
 
 
 def household(cluster: Cluster, mark: str) -> dict[str, Any]:
@@ -95,6 +96,9 @@ def live_parts(name: str, values: Values) -> dict[str, str]:
 
 
 _TEMPLATES.globals.update(
-    play_offer=play_offer, restart_offer=restart_offer, restart_offers=restart_offers
+    play_offer=play_offer,
+    players_of=players_of,
+    restart_offer=restart_offer,
+    restart_offers=restart_offers,
 )
 _TEMPLATES.globals["ui"] = _TEMPLATES.get_template("parts.html").module

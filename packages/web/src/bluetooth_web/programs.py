@@ -1,7 +1,8 @@
-"""Reads and changes the workloads that `kubectl bluetooth use` has given controllers to.
+"""Derives the programs from what the page has read, and changes their workloads.
 
-The page calls such a workload a program. It may list the ResourceClaimTemplates of all programs. It
-can read, restart, stop or start a workload only if `use` has granted it that right.
+A program is a workload that `kubectl bluetooth use` has given controllers to. The page may list the
+ResourceClaimTemplates of all programs. It can read, restart, stop or start a workload only if `use`
+has granted it that right.
 """
 
 from __future__ import annotations
@@ -9,47 +10,34 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Collection, Mapping, Sequence
-from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from functools import cached_property
 
 from aiohttp import web
-from draplugin.kube import (
-    RESOURCECLAIMS,
-    RESOURCECLAIMTEMPLATES,
-    ApiError,
-    Forbidden,
-    NotFound,
-    Object,
-    Resource,
-)
+from draplugin.kube import ApiError, Object
 from kubectl_bluetooth.model import programs as shared
 from kubectl_bluetooth.model.claims.selection import Selection
-from kubectl_bluetooth.model.diagnosis.checks import Diagnosis, Stage, diagnose
-from kubectl_bluetooth.model.diagnosis.rename_warning import broken_by_rename
+from kubectl_bluetooth.model.diagnosis.checks import Stage, diagnose
+from kubectl_bluetooth.model.forecast.forecast import Forecast, forecast, refusals
+from kubectl_bluetooth.model.forecast.gains import losses
 from kubectl_bluetooth.model.forecast.matching import wants
 from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
-from kubectl_bluetooth.model.managers import owner_of
-from kubectl_bluetooth.model.snapshot import Snapshot, annotations_of
-from kubectl_bluetooth.model.workloads import LABEL, RESTARTER, Workload
+from kubectl_bluetooth.model.objects import Peripheral
+from kubectl_bluetooth.model.snapshot import Snapshot, as_attribute
+from kubectl_bluetooth.model.workloads import Workload
 
 from .cluster import Cluster
-from .service_account_check import is_allowed
+from .facts import KINDS, Facts, Reader
 from .views import Controller
 
-_KINDS = {
-    "deployment": Resource("apps", "v1", "deployments", "Deployment", namespaced=True),
-    "statefulset": Resource("apps", "v1", "statefulsets", "StatefulSet", namespaced=True),
-}
-# The subresource that each word of the setting `allowed` lets the page patch.
-_SUBRESOURCES = {"restart": "", "play": "scale"}
 _RESTARTED = "kubectl.kubernetes.io/restartedAt"  # what `kubectl rollout restart` sets
 _READ_EVERY = 2.0  # seconds
 _DOUBLE_TAP = 10.0  # seconds
 _SET_UP = (
     "{name} cannot use its controllers because of the way it is set up. Ask the administrator."
 )
+_NOT_FOUND = "{name} will not find it at its next start. It asks for {selection}."
 # The notice that the page shows for the first failing step of a diagnosis. The text of the
 # diagnosis itself is written for administrators.
 _NOTICES = {
@@ -58,23 +46,29 @@ _NOTICES = {
     Stage.CONTAINER: _SET_UP,
     Stage.DEVICE_FILES: _SET_UP,
     Stage.RUNNING: "{name} is starting, or has failed. If this lasts, ask the administrator.",
-    Stage.NEXT_START: "{name} will not find it at its next start. It asks for {selection}.",
+    Stage.NEXT_START: "If {name} closes now, it cannot start again.",
 }
+# What a program needs now, besides a controller that works. These checks make no forecast.
+_TO_RUN = (Stage.REQUEST, Stage.CONTAINER, Stage.DEVICE_FILES, Stage.RUNNING)
 _log = logging.getLogger(__name__)
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class Program:
-    """A workload that `kubectl bluetooth use` has given controllers to, as the web page sees it."""
+    """A workload that `kubectl bluetooth use` has given controllers to, as the web page sees it.
+
+    A Program is replaced whenever a fact changes, so it computes each of its answers only once.
+    """
 
     # The part of the cluster's objects that the page may read.
     objects: Snapshot
     # The workload with its ResourceClaimTemplates.
     known: shared.Program
-    # The page's current time, in seconds since the epoch.
-    now: float
+    # Whether `objects` includes the ResourceSlices. Otherwise only names can be compared.
+    can_forecast: bool
     # The words "restart" and "play", if `use` has granted the page these rights for the workload.
     rights: Collection[str] = ()
+    _forecasts: dict[str, Forecast] = field(default_factory=dict, init=False, repr=False)
 
     @property
     def workload(self) -> Workload:
@@ -94,39 +88,61 @@ class Program:
     @property
     def may_restart(self) -> bool:
         """Whether the page has the right to restart the workload, and a restart would work."""
-        return "restart" in self.rights and self.known.can_restart
+        return self.can_forecast and "restart" in self.rights and self.known.can_restart
 
     @property
     def may_play(self) -> bool:
         """Whether the page may stop and start the workload."""
         return self.objects.can_stop(self.workload)
 
-    @property
-    def has_just_restarted(self) -> bool:
-        """Whether the workload was restarted within the last ten seconds.
+    def has_just_restarted(self, now: float) -> bool:
+        """Return whether the workload was restarted within the last ten seconds.
 
         Another request to restart it in that time is probably a double tap.
         """
-        return 0 <= self.now - _restarted_at(self.known.item or {}) < _DOUBLE_TAP
+        try:
+            restarted_at = datetime.fromisoformat(self.known.model_pod.annotations[_RESTARTED])
+        except (KeyError, ValueError):
+            return False
+        return 0 <= now - restarted_at.timestamp() < _DOUBLE_TAP
+
+    def forecast(self, switched_on: str = "") -> Forecast:
+        """Forecast the next start, optionally after the user has switched one controller on."""
+        if switched_on not in self._forecasts:
+            objects = self.objects.with_connected(switched_on) if switched_on else self.objects
+            self._forecasts[switched_on] = forecast(objects, self.known)
+        return self._forecasts[switched_on]
 
     @cached_property
-    def _diagnosis(self) -> Diagnosis | None:
-        return diagnose(self.objects, self.known)
+    def selection(self) -> Selection:
+        """The controllers that the user has selected with `kubectl bluetooth use`."""
+        return Selection.of(self.known.templates[0])
 
-    @property
+    @cached_property
+    def missing_names(self) -> list[str]:
+        """The names and addresses that the workload asks for, and that no paired device has."""
+        return [name for name in self.selection.named if not self._called(name)]
+
+    @cached_property
     def failed_step(self) -> Stage | None:
         """The first unmet condition for the workload to receive its controllers, or None.
 
         Examples are that a controller matches the workload's claim, and that its container runs.
         """
-        return self._diagnosis.step if self._diagnosis else Stage.REQUEST
+        if not self.can_forecast:
+            return Stage.NEXT_START if self.missing_names else None
+        # The fault of one controller is shown on that controller, while the others go on working.
+        stages = {*_NOTICES} - {Stage.MATCH} if self._has_working_controller else {*_NOTICES}
+        found = diagnose(self.objects, self.known, stages)
+        return found.step if found else Stage.REQUEST
 
-    @property
+    @cached_property
     def is_ready(self) -> bool:
-        """Whether the workload's pod is ready, and has controllers."""
-        can_play = self._diagnosis is not None and self._diagnosis.can_play
-        is_served = bool(shared.allocated_to(self.objects, self.known))
-        return can_play and is_served and self.known.replicas > 0
+        """Whether the workload's pod is ready, and has a controller that works."""
+        if not (self.known.replicas and self._has_working_controller):
+            return False
+        found = diagnose(self.objects, self.known, _TO_RUN)
+        return found is not None and found.step is None
 
     @property
     def is_starting(self) -> bool:
@@ -136,8 +152,12 @@ class Program:
     @property
     def notice(self) -> str:
         """A sentence for non-technical users about the workload's problem; empty without one."""
-        text = _NOTICES.get(self.failed_step, "") if self.failed_step else ""
-        return text.format(name=self.name, selection=Selection.of(self.known.templates[0]))
+        text = _NOTICES[self.failed_step] if self.failed_step else ""
+        if self.failed_step is Stage.NEXT_START and self.missing_names:
+            text = _NOT_FOUND
+        elif self.failed_step is Stage.NEXT_START and self._can_start_again:
+            text = ""  # it only gets other controllers the next time
+        return text.format(name=self.name, selection=self.selection)
 
     def concerns(self, controller: Controller) -> bool:
         """Return whether this workload's problem should be shown on the page of a controller.
@@ -158,18 +178,59 @@ class Program:
         """Return whether a pod of the workload is using the controller."""
         return any(map(self.workload.has_pod, controller.pods))
 
+    def needs(self, controller: Controller) -> bool:
+        """Return whether the workload could not start without a controller."""
+        if self.name_for(controller):
+            return True
+        if not self.could_use(controller) or self.forecast(controller.name).obstacle is not None:
+            return False
+        others = self.objects.without_device(controller.name).switched_on
+        return forecast(others, self.known).obstacle is not None
+
     def needs_name(self, controller: Controller, new_name: str) -> bool:
-        """Return whether renaming a controller would stop the workload's claim from matching it."""
-        return self.known in broken_by_rename(self.objects, controller.name, new_name)
+        """Return whether the workload could not start after a controller has been renamed."""
+        return self.name_for(controller) not in ("", controller.address, as_attribute(new_name))
 
+    def name_for(self, controller: Controller) -> str:
+        """Return the name or address by which the workload asks for exactly this controller.
 
-def _restarted_at(item: Object) -> float:
-    """Return when `kubectl rollout restart` last restarted a workload, as a Unix time, or 0."""
-    pod = item.get("spec", {}).get("template", {})
-    with suppress(ValueError):
-        text = pod.get("metadata", {}).get("annotations", {}).get(_RESTARTED, "")
-        return datetime.fromisoformat(text).timestamp()
-    return 0
+        The result is empty if there is none, or if another device of that node has the name too.
+        """
+        known = self.objects.paired(controller.name)
+        if known.reserved_for not in ("", self.workload.namespace):
+            return ""
+        for name in self.selection.named:
+            called = [found for found in self._called(name) if found.node == known.node]
+            others = [found for found in called if found != known and self._may_get(found)]
+            if known in called and not others:
+                return name
+        return ""
+
+    def _called(self, name: str) -> list[Peripheral]:
+        """Return the paired devices that have this name or address."""
+        return [
+            known
+            for known in self.objects.peripherals.values()
+            if name in (known.address, as_attribute(known.alias or known.own_name))
+        ]
+
+    def _may_get(self, known: Peripheral) -> bool:
+        is_withheld = known.is_blocked or known.is_deleted or known.belongs_to_node
+        return not is_withheld and known.reserved_for in ("", self.workload.namespace)
+
+    @cached_property
+    def _can_start_again(self) -> bool:
+        return forecast(self.objects.switched_on, self.known).obstacle is None
+
+    @cached_property
+    def _has_working_controller(self) -> bool:
+        objects = self.objects
+        return any(
+            not objects.fault_of(controller)
+            and not any(losses(objects, [controller]))
+            and not any(refusals(objects, self.workload, [controller]))
+            for controller in shared.allocated_to(objects, self.known)
+        )
 
 
 def key_of(workload: Workload) -> str:
@@ -180,141 +241,120 @@ def key_of(workload: Workload) -> str:
     return ".".join(workload)
 
 
-@dataclass(frozen=True)
-class _Reading:
-    """What the page has read about the programs at one time."""
+def _snapshot_of(facts: Facts) -> Snapshot:
+    """Parse the objects that the page has read, and mark the workloads that it may not stop."""
+    objects = Snapshot.of(facts.objects, facts.forbidden, is_partial=True)
 
-    templates: Sequence[Object] = ()
-    workloads: Mapping[Workload, Object] = field(default_factory=dict)
-    rights: Mapping[Workload, Collection[str]] = field(default_factory=dict)
-    # The claims in the namespaces of the workloads with the right "play".
-    claims: Sequence[Object] = ()
+    def may_play(item: WorkloadObject) -> bool:
+        # The admission policy allows only one replica, and an owner would undo the change.
+        is_single = item.replicas <= 1 and shared.REPLICAS not in item.annotations
+        has_right = facts.can_forecast and "play" in facts.rights[item.workload]
+        return has_right and is_single and item.metadata.controller is None
 
-    def may_play(self, workload: Workload) -> bool:
-        """Return whether the page can stop a workload, and can later start it as it was.
-
-        The admission policy allows only one replica, and an owner would undo the change.
-        """
-        item = self.workloads[workload]
-        is_single = item["spec"]["replicas"] <= 1 and shared.REPLICAS not in annotations_of(item)
-        return (
-            "play" in self.rights[workload]
-            and is_single
-            and not owner_of(WorkloadObject.parse(item))
-        )
+    fixed = {workload for workload, item in objects.workloads.items() if not may_play(item)}
+    return replace(objects, fixed=fixed)
 
 
 class Programs:
-    """Reads, caches and changes the workloads that `kubectl bluetooth use` has set up.
+    """Keeps the programs up to date for all phones together, and changes their workloads.
 
-    The workloads are polled, and only while a page shows them. The page's RBAC rights name single
-    workloads, which does not allow one watch for all of them.
+    Nothing is read until a page shows a program, and nothing is derived again until a fact changes.
     """
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
-        self._api = cluster.api.impersonating(RESTARTER)
-        self._last = _Reading()
-        self._read_at = 0.0
+        self._reader = Reader(cluster)
         self._reading = asyncio.Lock()
+        self._read_at = 0.0
+        self._polled_at = 0.0
+        self._version = cluster.version
+        self._facts = self._reader.facts()
+        self._objects = _snapshot_of(self._facts)
+        self._programs: Mapping[str, Program] = {}
 
     async def read(self, *, is_fresh: bool = False) -> Mapping[str, Program]:
-        """Return the workloads that `kubectl bluetooth use` has set up, by namespace.kind.name.
+        """Read everything from the API server, and return the `current` programs.
 
-        They are read from the API server again if the cache is older than two seconds. If that
-        fails, the cached workloads are returned. With `is_fresh`, they are always read from the API
-        server, and a failure raises ApiError.
+        Without `is_fresh`, nothing is read within two seconds of the last time, and a failure is
+        only logged. With `is_fresh`, a failure raises ApiError.
         """
-        cluster = self._cluster
         async with self._reading:
-            is_old = not 0 <= cluster.clock() - self._read_at < _READ_EVERY
-            if is_fresh or (is_old and cluster.answers):
+            if is_fresh or self._is_due(self._read_at):
                 try:
-                    self._last = await self._fetch()
-                except ApiError as error:
-                    if is_fresh:
-                        raise
-                    _log.warning("the programs cannot be read: %s", error)
+                    await self._fetch(everything=True, may_fail=not is_fresh)
                 finally:
-                    self._read_at = cluster.clock()
-        objects = self.objects()
-        found = (
-            Program(objects, known, cluster.clock(), self._last.rights.get(known.workload, ()))
-            for known in shared.programs(objects)
-        )
-        return {program.key: program for program in found if program.known.templates}
+                    self._read_at = self._cluster.clock()
+        return self.current()
+
+    async def poll(self) -> None:
+        """Read what no watch keeps up to date, which is usually nothing, every two seconds."""
+        async with self._reading:
+            if self._is_due(self._polled_at):
+                await self._fetch(everything=False, may_fail=True)
+
+    def current(self) -> Mapping[str, Program]:
+        """Return the programs by namespace.kind.name, without reading anything."""
+        self._derive()
+        return self._programs
 
     def objects(self) -> Snapshot:
         """Return the part of the cluster that the page knows, without reading anything."""
-        last = self._last
-        peripherals = list(self._cluster.peripherals.items.values())
-        fixed = [workload for workload in last.workloads if not last.may_play(workload)]
-        return Snapshot.partial(peripherals, last.templates, last.workloads, last.claims, fixed)
+        self._derive()
+        return self._objects
 
-    async def restart(self, workload: Workload) -> None:
-        """Restart a workload as `kubectl rollout restart` does. Raises ApiError."""
-        now = datetime.fromtimestamp(self._cluster.clock(), UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
-        patch = {"spec": {"template": {"metadata": {"annotations": {_RESTARTED: now}}}}}
-        namespace, kind, name = workload
-        await self._api.patch(_KINDS[kind], name, patch, namespace)
-        await self.read(is_fresh=True)
+    @property
+    def forbidden(self) -> Sequence[str]:
+        """The kinds that the page needs, and may not read."""
+        self._derive()
+        return self._facts.forbidden
+
+    async def restart(self, workload: Workload, now: float) -> None:
+        """Restart a workload as `kubectl rollout restart` does at a time. Raises ApiError."""
+        stamp = datetime.fromtimestamp(now, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+        template = {"metadata": {"annotations": {_RESTARTED: stamp}}}
+        await self._patch(workload, {"template": template})
 
     async def scale(self, workload: Workload, replicas: int) -> None:
         """Set the number of replicas of a workload. Raises ApiError."""
+        await self._patch(workload, {"replicas": replicas}, "scale")
+
+    async def _patch(
+        self, workload: Workload, spec: Object, subresource: str | None = None
+    ) -> None:
         namespace, kind, name = workload
-        patch = {"spec": {"replicas": replicas}}
-        await self._api.patch(_KINDS[kind], name, patch, namespace, subresource="scale")
-        await self.read(is_fresh=True)
+        api = self._reader.restarter
+        await api.patch(KINDS[kind], name, {"spec": spec}, namespace, subresource=subresource)
+        # The change is made, so a failure to read its effect must not end the caller's steps.
+        async with self._reading:
+            await self._fetch(everything=True, may_fail=True)
 
-    async def _fetch(self) -> _Reading:
-        """Read the ResourceClaimTemplates of `use`, and what the page's rights let it read."""
-        listed = await self._cluster.api.list(RESOURCECLAIMTEMPLATES, label_selector=LABEL)
-        templates = [item for item in listed if _names_a_workload(item)]
-        words = sorted(_SUBRESOURCES.keys() & self._cluster.settings.allowed)
-        workloads: dict[Workload, Object] = {}
-        rights: dict[Workload, list[str]] = {}
-        deleted: set[Workload] = set()
+    def _is_due(self, last: float) -> bool:
+        return self._cluster.answers and not 0 <= self._cluster.clock() - last < _READ_EVERY
 
-        async def get(workload: Workload) -> None:
-            namespace, kind, name = workload
-            try:
-                workloads[workload] = await self._api.get(_KINDS[kind], name, namespace)
-            except NotFound:
-                deleted.add(workload)
-            except Forbidden:
-                pass  # `use` has not granted access, so only the workload's template is known
-            else:
-                rights[workload] = [word for word in words if await self._may(word, workload)]
+    async def _fetch(self, *, everything: bool, may_fail: bool) -> None:
+        try:
+            await self._reader.read(everything=everything)
+        except ApiError as error:
+            if not may_fail:
+                raise
+            _log.warning("the programs cannot be read: %s", error)
+        finally:
+            self._polled_at = self._cluster.clock()
 
-        if words:
-            await asyncio.gather(*map(get, {*map(Workload.of_template, templates)}))
-        claims: list[Object] = []
-        for namespace in {found.namespace for found in rights if "play" in rights[found]}:
-            claims += await self._api.list(RESOURCECLAIMS, namespace)
-        existing = [item for item in templates if Workload.of_template(item) not in deleted]
-        return _Reading(existing, workloads, rights, claims)
-
-    async def _may(self, word: str, workload: Workload) -> bool:
-        """Ask the API server whether the page has the right "restart" or "play" for a workload."""
-        return await is_allowed(
-            self._api,
-            verb="patch",
-            group="apps",
-            resource=_KINDS[workload.kind].plural,
-            subresource=_SUBRESOURCES[word],
-            namespace=workload.namespace,
-            name=workload.name,
+    def _derive(self) -> None:
+        if self._version == self._cluster.version:
+            return
+        self._version = self._cluster.version
+        facts = self._reader.facts()
+        if facts == self._facts:
+            return
+        self._facts = facts
+        self._objects = _snapshot_of(facts)
+        found = (
+            Program(self._objects, known, facts.can_forecast, facts.rights.get(known.workload, ()))
+            for known in shared.programs(self._objects)
         )
-
-
-def _names_a_workload(template: Object) -> bool:
-    """Return whether a ResourceClaimTemplate says which Deployment or StatefulSet it belongs to.
-
-    `kubectl bluetooth use` records that on its templates. Its label alone is not enough, because
-    any tenant can put the label on a template.
-    """
-    workload = Workload.of_template(template)
-    return workload.kind in _KINDS and bool(workload.name)
+        self._programs = {program.key: program for program in found if program.known.templates}
 
 
 PROGRAMS = web.AppKey("programs", Programs)

@@ -15,6 +15,7 @@ from .open_page_updates import STREAMS
 from .pages import CLUSTER
 from .programs import PROGRAMS, Programs
 from .rate_limits import add_limits
+from .renderings import RENDERINGS, Renderings
 from .routes import routes
 from .settings import Settings
 from .turns import TURNS, Turns
@@ -27,6 +28,7 @@ def application(cluster: Cluster) -> web.Application:
     app[PROGRAMS] = Programs(cluster)
     app[TURNS] = Turns(cluster, app[PROGRAMS])
     app.cleanup_ctx.append(app[TURNS].running)
+    app[RENDERINGS] = Renderings(cluster)
     add_limits(app)
     app[STREAMS] = {}
     app.add_routes(routes)

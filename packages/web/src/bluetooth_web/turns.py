@@ -7,11 +7,11 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import AsyncIterator, Sequence
-from dataclasses import dataclass
+from collections.abc import AsyncIterator, Mapping, Sequence
+from dataclasses import dataclass, replace
 
 from aiohttp import web
-from draplugin.kube import ApiError
+from draplugin.kube import ApiError, Invalid, NotFound
 from kubectl_bluetooth.model.forecast.turn import (
     Move,
     Restart,
@@ -26,9 +26,9 @@ from kubectl_bluetooth.model.forecast.turn import (
 from .cluster import Cluster
 from .programs import Programs, key_of
 
-_STOP_TIMEOUT = 120.0  # seconds
+_STEP_TIMEOUT = 120.0  # seconds
 _INTERVAL = 0.5  # seconds
-# After this time, the page says that a program has not started.
+# After this time, the page says that a program takes longer than usual.
 _PATIENCE = 60.0  # seconds
 _log = logging.getLogger(__name__)
 
@@ -37,7 +37,7 @@ class _StuckError(Exception):
     """Raised if a program does not release its controllers. The message is for the household."""
 
 
-@dataclass
+@dataclass(frozen=True)
 class Attempt:
     """The last steps that the page has begun for a program."""
 
@@ -46,15 +46,23 @@ class Attempt:
     ended_at: float | None = None
     # Why the steps have failed, for the household.
     failure: str = ""
+    # Whether the steps ended so long ago that a program would usually be running.
+    is_overdue: bool = False
+
+    @property
+    def is_busy(self) -> bool:
+        """Whether the steps are going on."""
+        return self.ended_at is None
+
+    @property
+    def is_restart(self) -> bool:
+        """Whether the program goes on running as before if the steps fail."""
+        return Restart(self.turn.workload) in self.turn.moves
 
     @property
     def replaced(self) -> list[str]:
         """The keys of the programs that had the controllers before, and so are the way back."""
         return [key_of(workload) for workload in self.turn.outcome.holders]
-
-    def is_overdue(self, now: float) -> bool:
-        """Return whether the program should have started by now."""
-        return self.ended_at is not None and now - self.ended_at > _PATIENCE
 
 
 class Turns:
@@ -66,65 +74,103 @@ class Turns:
         self._task: asyncio.Task[None] | None = None
         #: A handler holds this lock from reading the programs until it has called `begin`.
         self.deciding = asyncio.Lock()
-        #: The attempts by the key of their program.
-        self.attempts: dict[str, Attempt] = {}
+        self._attempts: dict[str, Attempt] = {}
 
     @property
     def current(self) -> Attempt | None:
         """The attempt whose steps are going on, if there is one."""
-        return next((found for found in self.attempts.values() if found.ended_at is None), None)
+        return next((found for found in self._attempts.values() if found.is_busy), None)
+
+    def attempts(self) -> Mapping[str, Attempt]:
+        """Return the attempts by the key of their program."""
+        now = self._cluster.clock()
+        for key, attempt in self._attempts.items():
+            is_late = attempt.ended_at is not None and now - attempt.ended_at > _PATIENCE
+            if is_late and not attempt.is_overdue:
+                self._attempts[key] = replace(attempt, is_overdue=True)
+        return dict(self._attempts)
 
     async def begin(self, turn: Turn) -> None:
         """Carry out the first step, and go on in the background. Raises ApiError if that fails."""
+        began_at = self._cluster.clock()
         first = list(turn.moves[:1]) if not isinstance(turn.moves[0], Wait) else []
-        await self._run(first)
-        attempt = self.attempts[key_of(turn.workload)] = Attempt(turn)
+        for move in first:
+            await self._change(move, began_at)
+        # What became of an earlier attempt says nothing about a program that is closed on purpose.
+        for workload in turn.stopped_others:
+            self._attempts.pop(key_of(workload), None)
+        self._record(Attempt(turn))
         if rest := turn.moves[len(first) :]:
-            self._task = asyncio.create_task(self._finish(attempt, rest))
+            self._task = asyncio.create_task(self._finish(turn, rest, began_at))
         else:
-            attempt.ended_at = self._cluster.clock()
+            self._record(Attempt(turn, self._cluster.clock()))
 
     async def running(self, _: web.Application) -> AsyncIterator[None]:
-        """Cancel the steps that are going on when the server stops. This is for `cleanup_ctx`."""
+        """Cancel the steps that are going on when the server stops. This is for `cleanup_ctx`.
+
+        The next server shows the programs as stopped, and "Play" takes up the steps again.
+        """
         yield
         if self._task is not None:
             self._task.cancel()
 
-    async def _finish(self, attempt: Attempt, moves: Sequence[Move]) -> None:
+    def _record(self, attempt: Attempt) -> None:
+        self._attempts[key_of(attempt.turn.workload)] = attempt
+        self._cluster.notify()
+
+    async def _finish(self, turn: Turn, moves: Sequence[Move], began_at: float) -> None:
+        failure = ""
         try:
-            await self._run(moves)
+            for move in moves:
+                await self._carry_out(move, began_at)
         except _StuckError as error:
-            attempt.failure = str(error)
+            failure = str(error)
         except ApiError as error:
-            _log.warning("%s was not started: %s", attempt.turn.workload, error)
-            attempt.failure = "The cluster has refused a step, or has not answered."
+            _log.warning("%s was not started: %s", turn.workload, error)
+            failure = "The cluster has refused a step, or has not answered."
         finally:
-            attempt.ended_at = self._cluster.clock()
+            self._record(Attempt(turn, self._cluster.clock(), failure))
 
-    async def _run(self, moves: Sequence[Move]) -> None:
-        for move in moves:
-            match move:
-                case Stop(workload):
-                    await self._programs.scale(workload, 0)
-                case Wait():
-                    await self._wait(move)
-                case Start(workload, replicas):
-                    await self._programs.scale(workload, replicas)
-                case Restart(workload):
-                    await self._programs.restart(workload)
+    async def _carry_out(self, move: Move, began_at: float) -> None:
+        """Repeat a step until it is done or its time is over, even if the API server fails.
 
-    async def _wait(self, wait: Wait) -> None:
-        end = self._cluster.clock() + _STOP_TIMEOUT
+        Giving up at the first error would leave both programs stopped. Repeating does no harm.
+        """
+        end = self._cluster.clock() + _STEP_TIMEOUT
         while True:
-            await self._programs.read(is_fresh=True)
-            objects = self._programs.objects()
-            for workload in revived(objects, wait):
-                raise _StuckError(f"Something has started {workload.name} again.")
-            if not any(still_busy(objects, wait)):
-                return
-            if self._cluster.clock() >= end:
-                raise _StuckError("The other program has not closed within two minutes.")
+            try:
+                if not isinstance(move, Wait):
+                    await self._change(move, began_at)
+                    return
+                if await self._is_over(move):
+                    return
+                if self._cluster.clock() >= end:
+                    raise _StuckError("The other program has not closed within two minutes.")
+            except ApiError as error:
+                # An API server that is starting refuses requests until it has loaded the Roles.
+                if isinstance(error, Invalid | NotFound) or self._cluster.clock() >= end:
+                    raise
             await asyncio.sleep(_INTERVAL)
+
+    async def _change(self, move: Move, began_at: float) -> None:
+        match move:
+            case Stop(workload):
+                await self._programs.scale(workload, 0)
+            case Start(workload, replicas):
+                await self._programs.scale(workload, replicas)
+            case Restart(workload):
+                await self._programs.restart(workload, began_at)
+
+    async def _is_over(self, wait: Wait) -> bool:
+        """Return whether the stopped programs have released their controllers."""
+        programs = await self._programs.read(is_fresh=True)
+        objects = self._programs.objects()
+        for workload in revived(objects, wait):
+            raise _StuckError(f"Something has started {workload.name} again.")
+        stopped = (programs[key] for key in map(key_of, wait.stopped) if key in programs)
+        if not programs or not all(program.may_play for program in stopped):
+            raise ApiError("the page may not read the programs or their claims at the moment")
+        return not any(still_busy(objects, wait))
 
 
 TURNS = web.AppKey("turns", Turns)

@@ -20,6 +20,7 @@ from kubectl_bluetooth.model.text import folded
 
 from .words import (
     BEING_SET_UP,
+    JUST_PAIRED,
     problem_of_controller,
     problem_of_radio,
     problem_on_cable,
@@ -54,6 +55,8 @@ _STEPS = {
     "PasskeyRequired": "number",
     "PinRequired": "pin",
 }
+# The seconds after a pairing in which a device may still lack its input nodes.
+SET_UP_WITHIN = 15.0
 
 
 @dataclass(frozen=True)
@@ -156,20 +159,29 @@ class Controller:
         look = "attention" if known.advice or known.is_deleted else "quiet"
         workloads = tuple(user.partition("/")[2] for user in known.users)
         is_unavailable = known.advice or known.is_deleted or known.belongs_to_node
+        problem = _problem(known)
+        created = item["metadata"].get("creationTimestamp")
+        is_new = bool(created) and now - _seconds(created) < SET_UP_WITHIN
+        if is_new and problem == problem_of_controller("NoInputNode"):
+            problem = JUST_PAIRED
+        state = known.state
+        if problem in (JUST_PAIRED, BEING_SET_UP):
+            state = "being set up"
+            look = "quiet"
         return cls(
             name=known.name,
             label=known.label,
             alias=known.alias,
             address=known.address,
             picture=_picture(known),
-            state=known.state,
+            state=state,
             look="connected" if known.shown.reason in ("Connected", CONNECTED_BY_CABLE) else look,
             battery=known.charge.percentage if known.charge else None,
             charge=known.charge.text(now) if known.charge else "",
             is_low=known.charge is not None and known.charge.is_low,
             radio=name_of(known.radio),
             users=workloads if known.pods else known.claims,
-            problem=_problem(known),
+            problem=problem,
             last_seen="" if is_on or not seen else ago(now - _seconds(seen)) or "just now",
             pods=known.pods,
             own_name=known.own_name,
@@ -250,18 +262,23 @@ class DiscoveredDevice:
     is_controller: bool = False
     # Whether another PairingRequest of the page has chosen the device.
     is_taken: bool = False
+    # Whether it is already paired with one of the page's radios.
+    is_paired: bool = False
 
     @classmethod
-    def of(cls, seen: SeenDevice, taken: Collection[str] = (), alias: str = "") -> DiscoveredDevice:
+    def of(
+        cls, seen: SeenDevice, taken: Collection[str] = (), alias: str | None = None
+    ) -> DiscoveredDevice:
         """Return the values to show for one device in `status.seen` of a PairingRequest.
 
-        `taken` contains the addresses of the devices that other requests have chosen.
+        `taken` contains the addresses of the devices that other requests have chosen. `alias` is
+        the alias of a device that is already paired, which can be empty, and otherwise None.
         """
         picture = next((name for word, name in _KINDS.items() if word in seen.kind), "other")
         label = alias or seen.name or "A device without a name"
         kind = seen.kind.replace("-", " ")
         is_controller = picture not in ("other", "speaker") or seen.kind.startswith(_OTHER_INPUT)
-        marks = bool(seen.used_on), is_controller, seen.address in taken
+        marks = bool(seen.used_on), is_controller, seen.address in taken, alias is not None
         return cls(seen.address, label, kind, picture, seen.signal, *marks)
 
 
@@ -307,7 +324,7 @@ class Pairing:
         """
         known = Request.parse(item)
         seen = tuple(
-            DiscoveredDevice.of(device, taken, (aliases or {}).get(device.address, ""))
+            DiscoveredDevice.of(device, taken, (aliases or {}).get(device.address))
             for device in known.seen
         )
         closes = known.closes_at

@@ -12,6 +12,7 @@ _ASK_IF_IT_LASTS = "If this lasts, ask the administrator."
 _PAIR_AGAIN = "Pair it again."
 _HOLD_BUTTONS = "Hold its pairing buttons until its light blinks fast."
 BEING_SET_UP = "It is connected, and its buttons are being set up. This takes a few seconds."
+JUST_PAIRED = "It is paired, and its buttons are being set up. This takes a few seconds."
 
 # An Adapter has these reasons, and so do the Peripherals and the PairingRequests of its radio.
 _OF_RADIOS = {

@@ -16,6 +16,7 @@ from draplugin.kube import SECRETS
 from kubectl_bluetooth.model.login_secret import TYPE as LOGIN
 
 from .memory_api import CREATED, MemoryApi
+from .slices import follow_peripherals
 
 DEN, ATTIC = "04-4a-69-66-92-27", "04-4a-69-66-92-28"
 PAD, OTHER_PAD, HEARD = "a0-ab-51-33-b7-12", "a0-ab-51-33-b7-13", "A0:AB:51:33:B7:14"
@@ -44,6 +45,7 @@ def request(name, radio=DEN, *, phase="Open", device="", **metadata):
 @pytest.fixture
 def api():
     api = MemoryApi()
+    follow_peripherals(api)
     for radio, pad in ((DEN, PAD), (ATTIC, OTHER_PAD)):
         api.put(ADAPTERS, {"metadata": {"name": radio}})
         status = {"adapter": radio, "observedGeneration": 1}

@@ -7,7 +7,7 @@ import asyncio
 import copy
 from contextlib import asynccontextmanager
 
-from draplugin.kube import Conflict, NotFound
+from draplugin.kube import Conflict, Forbidden, NotFound
 
 CREATED = "2026-01-01T00:00:00Z"
 
@@ -18,8 +18,15 @@ def _is_selected(item, namespace, query):
     return (
         namespace in (None, metadata.get("namespace"))
         and (label is None or label in metadata.get("labels", {}))
-        and (field is None or field == f"type={item.get('type')}")
+        and (field is None or _has_field(item, field))
     )
+
+
+def _has_field(item, selector):
+    path, _, value = selector.partition("=")
+    for key in path.split("."):
+        item = item.get(key, {})
+    return item == value
 
 
 def _merged(old, patch):
@@ -41,6 +48,14 @@ class MemoryApi:
         self.is_behind = False
         #: The subresources of all workloads that the page may patch. "" is the workload itself.
         self.may_patch = {""}
+        #: Whether the Roles allow watches. Those of release 0.6.0 do not.
+        self.may_watch = True
+        #: The kinds that the page may not read, and those that the cluster lacks.
+        self.forbidden, self.unserved = set(), set()
+        #: The kinds that the page has listed or asked about, once for each request.
+        self.reads = []
+        #: Is called after each change of a Peripheral.
+        self.operator = lambda: None
         self._watches = []
 
     def put(self, resource, item):
@@ -48,13 +63,20 @@ class MemoryApi:
         self.version += 1
         defaults = {"uid": item["metadata"]["name"], "generation": 1, "creationTimestamp": CREATED}
         metadata = defaults | item["metadata"] | {"resourceVersion": str(self.version)}
-        stored = copy.deepcopy(item | {"metadata": metadata})
+        stored = copy.deepcopy({"kind": resource.kind} | item | {"metadata": metadata})
         self.objects[resource.kind, metadata.get("namespace"), metadata["name"]] = stored
         self._announce(resource, "MODIFIED", stored)
+        if resource.kind == "Peripheral":
+            self.operator()
         return stored
 
     def remove(self, resource, name, namespace=None):
-        self._announce(resource, "DELETED", self.objects.pop((resource.kind, namespace, name)))
+        self.version += 1
+        item = self.objects.pop((resource.kind, namespace, name))
+        last = _merged(item, {"metadata": {"resourceVersion": str(self.version)}})
+        self._announce(resource, "DELETED", last)
+        if resource.kind == "Peripheral":
+            self.operator()
 
     def _announce(self, resource, kind, item):
         for watched, namespace, query, queue in [] if self.is_behind else self._watches:
@@ -75,14 +97,22 @@ class MemoryApi:
 
     async def get(self, resource, name, namespace=None):
         await self._call()
+        self.reads.append(resource.kind)
+        if resource.kind in self.forbidden:
+            raise Forbidden(name)
         if (resource.kind, namespace, name) not in self.objects:
             raise NotFound(name)
         return self.objects[resource.kind, namespace, name]
 
-    async def list_with_version(self, resource, namespace=None, query=()):
+    async def list_with_version(self, resource, namespace=None, query=(), keep=lambda item: item):
         await self._call()
+        self.reads.append(resource.kind)
+        if resource.kind in self.forbidden:
+            raise Forbidden(resource.plural)
+        if resource.kind in self.unserved:
+            raise NotFound(resource.plural)
         of_kind = (item for key, item in self.objects.items() if key[0] == resource.kind)
-        return [it for it in of_kind if _is_selected(it, namespace, query)], str(self.version)
+        return [keep(it) for it in of_kind if _is_selected(it, namespace, query)], str(self.version)
 
     async def list(self, resource, namespace=None, *, field_selector=None, label_selector=None):
         query = [("fieldSelector", field_selector), ("labelSelector", label_selector)]
@@ -102,8 +132,12 @@ class MemoryApi:
     async def create(self, resource, body):
         await self._call()
         if resource.kind == "SelfSubjectAccessReview":
-            asked = body["spec"]["resourceAttributes"]["subresource"]
-            return {"status": {"allowed": asked in self.may_patch}}
+            self.reads.append(resource.kind)
+            asked = body["spec"]["resourceAttributes"]
+            may_patch = asked["subresource"] in self.may_patch
+            return {
+                "status": {"allowed": self.may_watch if asked["verb"] == "watch" else may_patch}
+            }
         self.writes.append(("create", resource.kind, body["metadata"]["name"]))
         return self.put(resource, body)
 

@@ -13,17 +13,14 @@ from functools import cached_property
 
 from . import replacement
 from .kinds.claims import Claim, Devices, Template
-from .kinds.pods import ClaimEntry, Pod
+from .kinds.pods import ClaimEntry, Container, Pod
 from .kinds.workloads import WorkloadObject
 from .objects import GROUP, Object
-from .pod_containers import containers_of, in_their_lists, running_containers
+from .pod_containers import running_containers
 from .snapshot import (
     Controller,
     Snapshot,
-    annotations_of,
-    is_live,
     once_per_snapshot,
-    results,
 )
 from .workloads import CLAIM_ANNOTATION, CONTAINER_ANNOTATION, LABEL, OWN_CLAIM, Workload
 
@@ -55,12 +52,13 @@ class PodClaim:
     @property
     def is_allocated(self) -> bool:
         """Whether the scheduler has given devices to the claim."""
-        return bool(results(self.claim or {}))
+        return self.claim is not None and bool(self.claim.results)
 
     @property
     def has_lost_controller(self) -> bool:
         """Whether a device that is allocated to the claim is no longer in any ResourceSlice."""
-        return len({result["device"] for result in results(self.claim or {})}) > len(self.held)
+        results = self.claim.results if self.claim is not None else ()
+        return len({result.device for result in results}) > len(self.held)
 
 
 @dataclass(frozen=True, eq=False)
@@ -88,13 +86,14 @@ class Program:
         workload is known, the result is a minimal pod with a claim from that template.
         """
         if self.item is not None:
-            pod = self.item.template.raw
+            pod = self.item.template
         elif self.templates and not self.pods:
-            annotations = {CLAIM_ANNOTATION: self.templates[0].name}
-            pod = {"metadata": {"annotations": annotations}, "spec": {"containers": [{"name": ""}]}}
+            metadata = {"annotations": {CLAIM_ANNOTATION: self.templates[0].name}}
+            pod = Pod.parse({"metadata": metadata, "spec": {"containers": [{"name": ""}]}})
         else:
             return None
-        metadata = {**pod.get("metadata", {}), "namespace": self.workload.namespace}
+        # The raw JSON has to agree with the fields, because commands build patches from it.
+        metadata = {**pod.raw.get("metadata", {}), "namespace": self.workload.namespace}
         return Pod.parse({"metadata": metadata, "spec": _with_annotated_claim(pod)})
 
     @property
@@ -107,12 +106,12 @@ class Program:
     @property
     def replicas(self) -> int:
         """The number of pods that a Deployment or a StatefulSet should have; otherwise 0."""
-        return int(self.item["spec"].get("replicas", 0)) if self.item is not None else 0
+        return self.item.replicas if self.item is not None else 0
 
     @property
     def replicas_when_started(self) -> int:
         """The number of replicas, or for a stopped workload the number that it had before."""
-        text = annotations_of(self.item or {}).get(REPLICAS, "")
+        text = self.item.annotations.get(REPLICAS, "") if self.item is not None else ""
         recorded = int(text) if text.isdecimal() and len(text) < 4 else 0
         return self.replicas or recorded or 1
 
@@ -132,12 +131,13 @@ class Program:
 
         That container is meant to get the workload's controllers.
         """
-        marks = annotations_of(self.templates[0]) if self.templates else {}
+        marks = self.templates[0].annotations if self.templates else {}
         name = marks.get(CONTAINER_ANNOTATION, "")
         if self.item is None:
             return name
         # A new version of a chart can have renamed the container.
-        return name if any(found["name"] == name for found in containers_of(self.item)) else ""
+        containers = self.item.template.spec.running_containers
+        return name if any(container.name == name for container in containers) else ""
 
 
 @once_per_snapshot
@@ -148,8 +148,9 @@ def programs(cluster: Snapshot) -> list[Program]:
     left out.
     """
     pods: dict[Workload, list[Pod]] = defaultdict(list)
-    for pod in filter(is_live, cluster.pods.values()):
-        pods[pod.workload].append(pod)
+    for pod in cluster.pods.values():
+        if pod.is_live:
+            pods[pod.workload].append(pod)
     templates: dict[tuple[str, str], list[Template]] = defaultdict(list)
     for template in sorted(cluster.templates.values(), key=_age, reverse=True):
         if label := template.labels.get(LABEL):
@@ -177,49 +178,52 @@ def program_of(cluster: Snapshot, workload: Workload) -> Program:
     return next(found, Program(workload))
 
 
-def revision_of(template: Object) -> int:
+def revision_of(template: Template) -> int:
     """Return the revision number that `kubectl bluetooth use` has recorded on a claim template.
 
     Among the templates of a workload, the highest number marks the user's latest choice. A missing
     or invalid number counts as 0.
     """
-    text = annotations_of(template).get(REVISION, "")
+    text = template.annotations.get(REVISION, "")
     return int(text) if text.isdecimal() and len(text) < 10 else 0
 
 
-def _age(template: Object) -> tuple[int, str]:
+def _age(template: Template) -> tuple[int, str]:
     """Return the key that sorts claim templates from oldest to newest: revision, creation time."""
-    return revision_of(template), template["metadata"].get("creationTimestamp", "")
+    return revision_of(template), template.metadata.created
 
 
-def _with_annotated_claim(pod: Object) -> Object:
+def _with_annotated_claim(pod: Pod) -> Object:
     """Return a pod's spec with a claim added from the template that the pod's annotation names.
 
     The annotation is bluetooth.liken.sh/claim. This imitates the admission policy in
     deploy/components/claim-by-annotation. The spec is unchanged if the pod lacks the annotation or
     already lists the claim.
     """
-    spec: Object = pod["spec"]
-    annotations = annotations_of(pod)
-    entries = spec.get("resourceClaims", [])
-    template = annotations.get(CLAIM_ANNOTATION)
-    if not template or any(entry["name"] == OWN_CLAIM for entry in entries):
-        return spec
-    names = [container["name"] for container in spec["containers"]]
-    named = [found["name"] for found in running_containers(spec)]
-    if annotations.get(CONTAINER_ANNOTATION) in named:
-        chosen = annotations[CONTAINER_ANNOTATION]
-    else:
-        default = annotations.get(DEFAULT_CONTAINER, "")
+    spec = pod.spec
+    template = pod.annotations.get(CLAIM_ANNOTATION)
+    if not template or spec.claim(OWN_CLAIM) is not None:
+        return spec.raw
+    names = [container.name for container in spec.containers]
+    chosen = pod.annotations.get(CONTAINER_ANNOTATION)
+    if all(container.name != chosen for container in spec.running_containers):
+        default = pod.annotations.get(DEFAULT_CONTAINER, "")
         chosen = default if default in names else names[0]
-    containers = []
-    for container in (*spec["containers"], *spec.get("initContainers", ())):
-        claims = [*container.get("resources", {}).get("claims", ()), {"name": OWN_CLAIM}]
-        resources = {**container.get("resources", {}), "claims": claims}
-        is_chosen = container["name"] == chosen
-        containers.append({**container, "resources": resources} if is_chosen else container)
+
+    def patched(container: Container) -> Object:
+        if container.name != chosen:
+            return container.raw
+        resources = container.raw.get("resources", {})
+        claims = [*resources.get("claims", ()), {"name": OWN_CLAIM}]
+        return {**container.raw, "resources": {**resources, "claims": claims}}
+
     entry = {"name": OWN_CLAIM, "resourceClaimTemplateName": template}
-    return {**spec, **in_their_lists(spec, containers), "resourceClaims": [*entries, entry]}
+    lists = {"containers": spec.containers, "initContainers": spec.init_containers}
+    return {
+        **spec.raw,
+        **{name: [*map(patched, listed)] for name, listed in lists.items() if listed},
+        "resourceClaims": [*(existing.raw for existing in spec.claims), entry],
+    }
 
 
 def our_claims(cluster: Snapshot, pod: Pod) -> Iterator[PodClaim]:
@@ -241,14 +245,14 @@ def our_claims(cluster: Snapshot, pod: Pod) -> Iterator[PodClaim]:
 def allocated_to(cluster: Snapshot, program: Program) -> list[Controller]:
     """Return the Bluetooth devices that the scheduler has allocated to the pods of a workload.
 
-    If `cluster` lacks pods and claims, as in the web page, the pod names in the status of the
-    Peripherals decide.
+    If `cluster` lacks pods, as in the web page, the pod names in the status of the claims and of
+    the Peripherals decide.
     """
     if cluster.is_partial:
         return [
             controller
             for controller in cluster.controllers
-            if any(map(program.workload.has_pod, cluster.paired(controller.name).pods))
+            if any(map(program.workload.has_pod, cluster.pod_names(controller)))
         ]
     claims = (claim for pod in program.pods for claim in our_claims(cluster, pod))
     return list(

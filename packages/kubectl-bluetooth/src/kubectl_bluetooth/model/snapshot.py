@@ -122,8 +122,7 @@ class Snapshot:
     volumes: Mapping[str, PersistentVolume] = field(default_factory=dict)
     # The kinds that the user may not read, such as "Node". Their fields are empty.
     unreadable: frozenset[str] = frozenset()
-    # True if this contains only what the web page may read: the Peripherals, the templates, and
-    # some workloads and claims.
+    # True for the web page, which reads no pods, and only some workloads and claims.
     is_partial: bool = False
     # The time at which the objects were read, in seconds since the epoch.
     now: float = field(default_factory=time.time)
@@ -180,37 +179,6 @@ class Snapshot:
             fixed=fixed,
             has_reservation_policy=has_reservation_policy,
         )
-
-    @classmethod
-    def partial(
-        cls,
-        peripherals: Sequence[Object],
-        templates: Sequence[Object],
-        workloads: Mapping[Workload, Object],
-        claims: Sequence[Object] = (),
-        fixed: Collection[Workload] = (),
-    ) -> Snapshot:
-        """Build a Snapshot for the web page, which may not read pods, nodes, classes or slices.
-
-        The ResourceSlices are reconstructed from the Peripherals, in the order of the operator.
-        """
-        by_age = sorted(peripherals, key=lambda item: item["metadata"].get("creationTimestamp", ""))
-        parsed = [*map(Peripheral.parse, by_age)]
-        on = [known for known in parsed if known.connected.status == "True"]
-        off = [known for known in parsed if known.connected.status != "True"]
-        off.sort(key=lambda known: known.last_connected_at, reverse=True)
-        slices: dict[str, Object] = {}
-        for known in sorted((*on, *off), key=lambda known: known.is_shared):
-            empty: Object = {"spec": {"nodeName": known.node, "devices": []}}
-            slices.setdefault(known.node, empty)["spec"]["devices"].append(_device_of(known))
-        objects = [
-            *({**item, "kind": "ResourceSlice"} for item in slices.values()),
-            *({**item, "kind": "ResourceClaimTemplate"} for item in templates),
-            *({**item, "kind": "Peripheral"} for item in peripherals),
-            *({**item, "kind": "ResourceClaim"} for item in claims),
-        ]
-        typed = {workload: WorkloadObject.parse(item) for workload, item in workloads.items()}
-        return replace(cls.of(objects, is_partial=True, fixed=fixed), workloads=typed)
 
     @cached_property
     def controllers(self) -> list[Controller]:
@@ -405,7 +373,7 @@ class Snapshot:
         """
         if controller.claim in self.claims and not self.is_partial:
             return set(self._keepers_of_claim(controller.claim))
-        names = self._pod_names(controller)
+        names = self.pod_names(controller)
         users = {user for name in names for user in self._workloads_of_pod(name)}
         if any(map(own.has_pod, names)):
             users.add(own)
@@ -428,7 +396,7 @@ class Snapshot:
         if controller.claim not in self.claims:
             return False
         if self.is_partial:
-            names = self._pod_names(controller)
+            names = self.pod_names(controller)
             users = [user for name in names for user in self._workloads_of_pod(name)]
             return bool(users) and not any(map(self._has_replicas, users))
         reserved = self.claims[controller.claim].reserved_for
@@ -460,7 +428,7 @@ class Snapshot:
             return []
         return [f"{claim.namespace}/{user.name}" for user in claim.reserved_for]
 
-    def _pod_names(self, controller: Controller) -> list[str]:
+    def pod_names(self, controller: Controller) -> list[str]:
         """Return the pods of a controller as namespace/name, without reading any pod."""
         return self._reserved_for(controller.claim) or list(self.paired(controller.name).pods)
 
@@ -543,26 +511,3 @@ def is_live(pod: Object) -> bool:
 def as_attribute(name: str) -> str:
     """Cut a device name to the size of a ResourceSlice attribute, as the operator does."""
     return name.encode()[:MAX_NAME].decode(errors="ignore")
-
-
-def _device_of(known: Peripheral) -> Object:
-    """Reconstruct a device's entry in a ResourceSlice from its Peripheral.
-
-    Attributes that the Peripheral does not show get the value None, which means unknown.
-    """
-    name = as_attribute(known.alias or known.own_name)
-    values = {
-        **dict.fromkeys(("icon", "rumble", "lights", "hidraw")),
-        **dict.fromkeys(known.inputs, True),
-        "address": known.address,
-        **({"name": name} if name else {}),
-        "connected": known.connected.status == "True",
-        **({"input": True} if known.has_input else {}),
-        **({RESERVED_FOR: known.reserved_for} if known.reserved_for else {}),
-        **({"unavailable": "sharedWithNode"} if known.belongs_to_node else {}),
-        **({"unavailable": "blocked"} if known.is_blocked else {}),
-        **({"unavailable": "unpairing"} if known.is_deleted else {}),
-        **({"inputKind": known.input_kind} if known.input_kind else {}),
-    }
-    attributes = {key: {"value": value} for key, value in values.items()}
-    return {"name": known.name, "attributes": attributes}

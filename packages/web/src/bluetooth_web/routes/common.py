@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
@@ -10,8 +11,9 @@ from aiohttp import web
 from ..invitation_exchange import label_of
 from ..middleware import login_of
 from ..open_page_updates import stream
-from ..pages import CLUSTER, Refusal, household, live_parts, page
+from ..pages import CLUSTER, Refusal, Values, household, page
 from ..programs import PROGRAMS
+from ..renderings import RENDERINGS
 from ..turns import TURNS
 
 routes = web.RouteTableDef()
@@ -80,14 +82,25 @@ async def show(
     workloads that `kubectl bluetooth use` has given controllers to.
     """
 
-    async def values() -> dict[str, Any]:
-        programs = await request.app[PROGRAMS].read() if with_programs else {}
-        about_programs = {"programs": programs, "attempts": request.app[TURNS].attempts}
-        return {**visible(request), **request.match_info, **about_programs}
+    programs = request.app[PROGRAMS]
+    renderings = request.app[RENDERINGS]
+    mark = label_of(login_of(request))
 
-    async def parts() -> dict[str, str]:
-        return live_parts(template, await values())
+    def values(known: Values) -> Values:
+        about_programs = {
+            "programs": programs.current() if with_programs else {},
+            "forbidden": programs.forbidden if with_programs else (),
+            "attempts": request.app[TURNS].attempts(),
+        }
+        return {**known, **request.match_info, **about_programs}
 
+    async def parts() -> Mapping[str, str]:
+        if with_programs:
+            await programs.poll()
+        return renderings.parts(request.path, template, values(renderings.household(mark)))
+
+    if with_programs:
+        await programs.read()
     if "live" in request.query:
         return await stream(request, parts)
-    return page(request, template, await values())
+    return page(request, template, values(visible(request)))

@@ -49,7 +49,8 @@ async def _rename(request: web.Request) -> web.Response:
     alias = await field(request, "alias")
     name = controller.name
     if len(alias.encode(errors="replace")) > _ALIAS_BYTES or re.search("[\x00-\x1f\x7f]", alias):
-        raise Refusal(400, "This name is not possible", "Choose a shorter one, in one line.")
+        text = "Choose a shorter one, in one line."
+        raise Refusal(400, "This name is not possible", text, back=f"/controllers/{name}")
     programs = (await request.app[PROGRAMS].read()).values()
     affected = [
         program.name
@@ -72,8 +73,7 @@ async def _rename(request: web.Request) -> web.Response:
 @routes.get("/controllers/{name}/{action:block|unpair|switch-off}")
 async def _question(request: web.Request) -> web.StreamResponse:
     """Show the page that asks the user to confirm blocking, unpairing or switching off."""
-    _action(request)
-    return await show(request, "question")
+    return await show(request, "question", with_programs=_action(request) != "switch-off")
 
 
 @routes.post("/controllers/{name}/{action:block|unblock|unpair}")

@@ -64,13 +64,13 @@ async def _answer(request: web.Request) -> web.Response:
     value = await field(request, "value")
     async with cluster.requests_lock:
         pairing = named(request, "pairings")
+        back = f"/pair/{pairing.name}"
         device_seen = next((device for device in pairing.heard if device.address == value), None)
         if key == "device" and device_seen is None:
-            raise Refusal(
-                400, "The radio has not found this device", "Go back, and choose another."
-            )
+            text = "Go back, and choose another."
+            raise Refusal(400, "The radio has not found this device", text, back=back)
         if key == "confirm" and not re.fullmatch("[0-9]{1,16}", value):
-            raise Refusal(400, "This is not a number", "Go back, and type only digits.")
+            raise Refusal(400, "This is not a number", "Go back, and type only digits.", back=back)
         is_too_late = (
             key == "device" and device_seen is not None and (pairing.chosen or device_seen.is_taken)
         )
@@ -79,7 +79,7 @@ async def _answer(request: web.Request) -> web.Response:
             namespace = cluster.settings.household
             written = await cluster.api.patch(REQUESTS, pairing.name, patch, namespace)
             await cluster.shown(cluster.requests, written)
-    return go(f"/pair/{pairing.name}")
+    return go(back)
 
 
 @routes.post("/pair/{name}/cancel")

@@ -69,4 +69,4 @@ async def _write(cluster: Cluster, name: str, player: str | None) -> str:
 
 def _refusal(controller: Controller) -> Refusal:
     text = controller.why_player_stays or "Go back, and choose one of the numbers again."
-    return Refusal(409, "The player was not changed", text)
+    return Refusal(409, "The player was not changed", text, back=f"/controllers/{controller.name}")

@@ -6,9 +6,9 @@ from aiohttp import web
 
 from ..offers import Offer, play_offer, restart_offer
 from ..pages import CLUSTER, Refusal
-from ..programs import PROGRAMS
+from ..programs import PROGRAMS, key_of
 from ..turns import TURNS
-from .common import field, go, named, require, routes, show
+from .common import field, go, named, require, routes, show, visible
 
 
 def _require_restart(request: web.Request) -> None:
@@ -24,7 +24,7 @@ def _is_second_tap(request: web.Request) -> bool:
     current = request.app[TURNS].current
     if current is None:
         return False
-    if current is not request.app[TURNS].attempts.get(request.match_info["program"]):
+    if key_of(current.turn.workload) != request.match_info["program"]:
         text = f"{current.turn.workload.name} is about to start. Try again in a moment."
         raise Refusal(409, "Somebody else was faster", text)
     return True
@@ -48,13 +48,14 @@ async def _play(request: web.Request) -> web.Response:
     require(request, "play")
     turns = request.app[TURNS]
     async with turns.deciding:
+        now = request.app[CLUSTER].clock()
         program = (await request.app[PROGRAMS].read(is_fresh=True)).get(
             request.match_info["program"]
         )
         if program is None or not program.may_play:
             raise Refusal(404, "This program is not there", "Go back, and look again.")
-        if not (_is_second_tap(request) or program.has_just_restarted):
-            offer = play_offer(program)
+        if not (_is_second_tap(request) or program.has_just_restarted(now)):
+            offer = play_offer(program, visible(request)["controllers"])
             if offer.refusal or not await _is_agreed(request, offer):
                 return go(f"/programs/{program.key}")
             if offer.turn.moves:
@@ -81,6 +82,7 @@ async def _restart(request: web.Request) -> web.Response:
     _require_restart(request)
     turns = request.app[TURNS]
     async with turns.deciding:
+        now = request.app[CLUSTER].clock()
         program = (await request.app[PROGRAMS].read(is_fresh=True)).get(
             request.match_info["program"]
         )
@@ -92,8 +94,10 @@ async def _restart(request: web.Request) -> web.Response:
             )
         path = f"/controllers/{controller.name}/programs/{program.key}"
         offer = restart_offer(program, controller)
-        if offer is not None and not (_is_second_tap(request) or program.has_just_restarted):
-            if offer.refusal or (offer.closes and not await _is_agreed(request, offer)):
+        if offer is not None and not (_is_second_tap(request) or program.has_just_restarted(now)):
+            if offer.refusal or (
+                offer.turn.stopped_others and not await _is_agreed(request, offer)
+            ):
                 return go(path)
             await turns.begin(offer.turn)
     return go(f"{path}/result")

@@ -7,7 +7,7 @@ from starting. The mount is checked first, because it is the cause that the user
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from difflib import get_close_matches
 from enum import Enum, auto
@@ -74,14 +74,16 @@ class Diagnosis:
         return self.step in (Stage.NEXT_START, Stage.BEST_CONTROLLERS, Stage.READER, None)
 
 
-def diagnose(cluster: Snapshot, program: Program) -> Diagnosis | None:
+def diagnose(
+    cluster: Snapshot, program: Program, stages: Collection[Stage] = tuple(Stage)
+) -> Diagnosis | None:
     """Check whether a workload has received its controllers, and report the first failed check.
 
     The result is None for a workload that requests no controllers. If `cluster` lacks pods and
     claims, as in the web page, the workload's object and the Peripherals are examined instead.
     """
-    for step, check in _CHECKS.items():
-        for finding in check(cluster, program):
+    for step in (step for step in _CHECKS if step in stages):
+        for finding in _CHECKS[step](cluster, program):
             return Diagnosis(step, about(program.workload, finding))
     if not any(_claims(cluster, program.all_pods)):
         return None

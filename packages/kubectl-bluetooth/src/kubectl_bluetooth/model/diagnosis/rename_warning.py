@@ -19,8 +19,16 @@ def broken_by_rename(cluster: Snapshot, device: str, name: str) -> list[Program]
     after = renamed.controller(device)
     if before is None or after is None:
         return []
+    # A workload can take another device of that node with the old name instead.
+    namesakes = [
+        other
+        for other in renamed.controllers
+        if other.node == before.node
+        and other.attributes.get("name") == before.attributes.get("name")
+    ]
     return [
         program
         for program in programs(cluster)
-        if wants(cluster, program, before) and not wants(renamed, program, after)
+        if wants(cluster, program, before)
+        and not any(wants(renamed, program, found) for found in (after, *namesakes))
     ]

@@ -121,7 +121,7 @@ def _choices(request: Request, node: str, free: frozenset[str]) -> Iterator[Sequ
 
 
 def _option(cluster: Snapshot, option: RequestOption) -> Option:
-    has_class = option.device_class in cluster.classes or cluster.is_partial
+    has_class = option.device_class in cluster.classes
     candidates = matching(cluster, option) if has_class else []
     return Option(
         candidates,

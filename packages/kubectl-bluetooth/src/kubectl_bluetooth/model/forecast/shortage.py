@@ -33,7 +33,7 @@ def find_unmatched_request(
     """
     for request in filter(lambda request: may_be_ours(cluster, request), devices.requests):
         last = request.options[-1]  # the last alternative asks for the least
-        if (name := last.device_class) not in cluster.classes and not cluster.is_partial:
+        if (name := last.device_class) not in cluster.classes:
             return _without_class(name)
         if not any(matching(cluster, option) for option in request.options):
             return mismatch(cluster, last, suspects, _named_in(cluster, devices))

@@ -1,11 +1,14 @@
 """The page's right to stop and start programs, on the newest and the oldest Kubernetes."""
 
+from functools import partial
+
 import pytest
 from kubectl_bluetooth.model.workloads import PLAY_POLICY, RESTARTER
 
+from harness.cluster.client import DRY_RUN
 from harness.waiting import wait_until
 
-from .test_web_access import until
+from .test_web_access import FACTS, until
 from .test_web_guards import cluster, room  # noqa: F401 - these are fixtures
 
 pytestmark = [pytest.mark.api, pytest.mark.timeout(600)]
@@ -62,6 +65,37 @@ def test_the_page_scales_only_what_use_has_opened_and_only_between_0_and_1(opene
     assert is_limited(scale(opened, 0).error)
     opened.install("restart")
     until(lambda: scale(opened, 1), lambda error: "not allowed the page to stop" in str(error))
+
+
+def test_the_page_reads_the_facts_of_a_forecast_only_while_it_may_play(opened):
+    for path in FACTS:
+        until(partial(opened.page.call, "GET", path), lambda error: error is None)
+        assert "cannot create" in opened.page.call("POST", path + DRY_RUN, {}).error
+    assert "cannot list" in opened.page.call("GET", "/api/v1/pods").error
+    opened.kubectl("patch", "clusterrolebinding/bluetooth-web-programs", '-p={"subjects": null}')
+    assert "Add the component web/programs" in " ".join(opened.doctor())
+    opened.install("play")
+    assert "Add the component web/programs" not in " ".join(opened.doctor())
+    opened.install("block")
+    for path in FACTS:
+        until(partial(opened.page.call, "GET", path), lambda error: "cannot list" in str(error))
+
+
+def test_the_page_lists_only_its_own_workload_and_use_renews_an_older_role(opened):
+    def listed(query):
+        path = f"/apis/apps/v1/namespaces/{opened.name}/deployments{query}"
+        return opened.page.call("GET", path, headers={"Impersonate-User": RESTARTER})
+
+    own = partial(listed, "?fieldSelector=metadata.name%3Dgame")
+    assert own().error is None
+    for query in ("", "?fieldSelector=metadata.name%3Dother"):
+        assert "cannot list" in listed(query).error
+    older = '-p=[{"op": "replace", "path": "/rules/0/verbs", "value": ["get"]}]'
+    role = "role/bluetooth-web-plays.deployment.game"
+    opened.kubectl("patch", role, "--type=json", "--field-manager=kubectl", older)
+    until(own, lambda error: "cannot list" in str(error))
+    assert "Let the web page stop and start" in opened.use("--page-only")
+    until(own, lambda error: error is None)
 
 
 @pytest.mark.parametrize("kind", ["validatingadmissionpolicy", "validatingadmissionpolicybinding"])

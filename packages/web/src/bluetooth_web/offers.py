@@ -200,6 +200,6 @@ def _cause_in_the_cluster(program: Program) -> str:
         return "Its controller is reserved for other programs, and this page may not change that."
     if would_start(replace(objects, nodes={})):
         return "It may not start on the computer that has its controllers."
-    if would_start(replace(objects, taint_rules={})):
+    if would_start(replace(objects, taint_rules=())):
         return "The administrator keeps its controllers from programs at the moment."
     return ""

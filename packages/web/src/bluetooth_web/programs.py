@@ -24,6 +24,7 @@ from kubectl_bluetooth.model.forecast.gains import losses
 from kubectl_bluetooth.model.forecast.matching import wants
 from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
 from kubectl_bluetooth.model.objects import Peripheral
+from kubectl_bluetooth.model.snapshot import Controller as Device
 from kubectl_bluetooth.model.snapshot import Snapshot, as_attribute
 from kubectl_bluetooth.model.workloads import Workload
 
@@ -114,6 +115,11 @@ class Program:
         return self._forecasts[switched_on]
 
     @cached_property
+    def _allocated(self) -> Sequence[Device]:
+        """The devices that the scheduler has allocated to the pods of the workload."""
+        return shared.allocated_to(self.objects, self.known)
+
+    @cached_property
     def selection(self) -> Selection:
         """The controllers that the user has selected with `kubectl bluetooth use`."""
         return Selection.of(self.known.templates[0])
@@ -176,7 +182,8 @@ class Program:
 
     def has(self, controller: Controller) -> bool:
         """Return whether a pod of the workload is using the controller."""
-        return any(map(self.workload.has_pod, controller.pods))
+        is_allocated = any(device.name == controller.name for device in self._allocated)
+        return is_allocated or any(map(self.workload.has_pod, controller.pods))
 
     def needs(self, controller: Controller) -> bool:
         """Return whether the workload could not start without a controller."""
@@ -229,7 +236,7 @@ class Program:
             not objects.fault_of(controller)
             and not any(losses(objects, [controller]))
             and not any(refusals(objects, self.workload, [controller]))
-            for controller in shared.allocated_to(objects, self.known)
+            for controller in self._allocated
         )
 
 

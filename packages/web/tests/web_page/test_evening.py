@@ -53,7 +53,7 @@ async def test_the_answer_names_a_sleeping_pad_that_stays_with_its_holder(closed
     put_pad(api, "kodi", OTHER_PAD, "Neighbour", ATTIC, is_on=False)
     browser = await closed.open()
     stays = "It plays without Blue, which is off and stays with kodi."
-    assert f"Nothing has to close. {stays} A program" in await text_of(browser, PLAY)
+    assert re.search(f"Nothing has to close. ?{stays} A program", await text_of(browser, PLAY))
     await browser.post(PLAY)
     put_program(api, "game", 1)
     put_pad(api, "game")

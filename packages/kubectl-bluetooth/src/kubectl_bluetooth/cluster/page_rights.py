@@ -120,7 +120,8 @@ def steps_to_grant(kubectl: Kubectl, workload: Workload) -> Iterator[Step]:
         wanted = objects(right, workload, *found)
         if [*map(_content, _existing(kubectl, right, workload))] != [*map(_content, wanted)]:
             text = json.dumps({"apiVersion": "v1", "kind": "List", "items": wanted})
-            apply = partial(kubectl.run, "apply", "--server-side", "--filename=-", stdin=text)
+            options = ("--server-side", "--force-conflicts", "--filename=-")
+            apply = partial(kubectl.run, "apply", *options, stdin=text)
             yield f"Let the web page {right.verb} {workload}", apply
 
 

@@ -88,8 +88,8 @@ class Program:
         if self.item is not None:
             pod = self.item.template
         elif self.templates and not self.pods:
-            metadata = {"annotations": {CLAIM_ANNOTATION: self.templates[0].name}}
-            pod = Pod.parse({"metadata": metadata, "spec": {"containers": [{"name": ""}]}})
+            marks = {"annotations": {CLAIM_ANNOTATION: self.templates[0].name}}
+            pod = Pod.parse({"metadata": marks, "spec": {"containers": [{"name": ""}]}})
         else:
             return None
         # The raw JSON has to agree with the fields, because commands build patches from it.

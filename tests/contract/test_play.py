@@ -1,4 +1,7 @@
-"""A child switches from Kodi to a game and back on a phone, and a friend joins with a new pad."""
+"""A child switches from Kodi to a game and back on a phone, and a friend joins with a new pad.
+
+Kodi has only the pad Red, which falls asleep during the film. The game has to get it all the same.
+"""
 
 import asyncio
 import json
@@ -63,12 +66,12 @@ def write_chart(folder, image):
     (folder / "templates/kodi.yaml").write_text(json.dumps(item | {"spec": spec}, indent=1))
 
 
-async def play(phone, name, closes):
+async def play(phone, name, closes, gets, has):
     await phone.tap("Controllers")
     await phone.tap(f"Play {name}")
-    await phone.sees(rf"Play {name}\?.*This closes {closes}\.")
+    await phone.sees(rf"Play {name}\?.*This closes {closes}\..*{name} gets {gets} from {closes}\.")
     await phone.tap("Play")
-    return await phone.sees(f"{name} is running")
+    await phone.sees(rf"{name} is running.*It has {has}\.")
 
 
 async def pair_on_the_page(phone, friend):
@@ -98,17 +101,21 @@ async def test_from_the_film_to_the_game_and_back(
         await stage.connected(pad)
     write_chart(tmp_path, large_programs_image)
     await game.helm("upgrade", "--install", "kodi", tmp_path)
-    said = await game.plugin("use", "kodi", "Red", "Blue", "--preset=kiosk", "--timeout=230")
+    said = await game.plugin("use", "kodi", "Red", "--preset=kiosk", "--timeout=230")
     assert "Let the web page stop and start" in said
     await game.has_one_pod("Running")
     await deploy(game, "game", large_programs_image, "python3 /start/sdl.py 3")
     await game.kubectl("scale", "deployment/game", "--replicas=0")
     await game.plugin("use", "game", "--players=4")
     await phone.tap("Controllers")
-    await phone.sees(r"game\s+Stopped.*kodi\s+Running\s+It has Blue, Red\.")
+    await phone.sees(r"game\s+Stopped.*kodi\s+Running\s+It has Red\.")
+    await red.sleep()
+    await phone.sees(r"kodi\s+Running\s+It has Red \(off\)\.")
 
-    assert "It has Blue, Red." in await play(phone, "game", closes="kodi")
-    await game.restarts_with(red, blue)
+    await play(phone, "game", closes="kodi", gets=r"Red \(off\)", has=r"Blue, Red \(off\)")
+    await game.restarts_with(blue, red)
+    await red.wake()
+    await game.presses(red, 2)
     if is_revived:
         await game.helm("upgrade", "kodi", tmp_path)
         await phone.tap("Controllers")
@@ -119,11 +126,11 @@ async def test_from_the_film_to_the_game_and_back(
     assert ("This closes kodi" in await phone.sees(r"Restart game\?")) is is_revived
     await phone.tap("Restart")
     await phone.sees("game has DualSense.*You can use it now")
-    await game.restarts_with(red, blue, friend)
+    await game.restarts_with(blue, red, friend)
 
     if is_revived:
         await game.helm("upgrade", "kodi", tmp_path)
-    assert "It has Blue, Red." in await play(phone, "kodi", closes="game")
+    await play(phone, "kodi", closes="game", gets="Red", has="Red")
     await game.has_one_pod("Running")
     await taps_until(game, red, r'BUTTON \[ 0 \] on "DualSense.*" pressed')
     await game.plugin("unpair", friend.address)

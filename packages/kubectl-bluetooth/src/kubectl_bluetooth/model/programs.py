@@ -16,7 +16,6 @@ from .kinds.claims import Claim, Devices, Template
 from .kinds.pods import ClaimEntry, Container, Pod
 from .kinds.workloads import WorkloadObject
 from .objects import GROUP, Object
-from .pod_containers import running_containers
 from .snapshot import (
     Controller,
     Snapshot,
@@ -258,18 +257,6 @@ def allocated_to(cluster: Snapshot, program: Program) -> list[Controller]:
     return list(
         {controller.name: controller for claim in claims for controller in claim.held}.values()
     )
-
-
-def containers_with(pod: Object, claim: str) -> list[Object]:
-    """Return the containers of a pod that list the named claim in their `resources.claims`.
-
-    An init container counts only if it is a sidecar, which keeps running.
-    """
-    return [
-        container
-        for container in running_containers(pod["spec"])
-        if any(entry["name"] == claim for entry in container.get("resources", {}).get("claims", ()))
-    ]
 
 
 def class_specs(cluster: Snapshot, devices: Object) -> list[Object]:

@@ -13,7 +13,7 @@ PAD, ATTACK = "A0:AB:51:33:B7:12", "<img src=x onerror=alert(1)>\u202e"
 
 def shown(template, **values):
     empty = {"radios": {}, "controllers": {}, "pairings": {}, "allowed": {"unpair"}, "name": "it"}
-    answers = {"cluster_answers": True, "operator_answers": True}
+    answers = {"cluster_answers": True, "operator_answers": True, "forbidden": ()}
     html = "".join(live_parts(template, empty | answers | {"programs": {}} | values).values())
     assert "<img" not in html
     assert "\u202e" not in html

@@ -13,6 +13,7 @@ from ...model.claims import single_claim
 from ...model.claims.selection import FIXED_ORDER_ANNOTATION, NO_WAKE_PRESS_ANNOTATION, Selection
 from ...model.kinds.claims import Template
 from ...model.kinds.workloads import WorkloadObject
+from ...model.managers import options_to_last
 from ...model.programs import Program
 from ...model.snapshot import Snapshot
 from ...model.workloads import CLAIM_ANNOTATION, CONTAINER_ANNOTATION
@@ -81,7 +82,8 @@ def workload_changes(
         parts.insert(0, of_claims)
     arguments = (f"{workload.kind}s.apps", workload.name, f"--patch={json.dumps(change)}")
     text = f"Change {workload}: {', '.join(parts) or 'mark it'}"
-    yield text, partial(kubectl.run, "patch", *arguments)
+    options = options_to_last(item) if workload_patch.RESTARTED in annotations else []
+    yield text, partial(kubectl.run, "patch", *arguments, *options)
     if "template" in spec:
         for pod in rollout.pods_not_replaced(now, item):
             text = f"Delete the pod {pod}, which the StatefulSet would not replace"

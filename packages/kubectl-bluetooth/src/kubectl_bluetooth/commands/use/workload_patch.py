@@ -17,6 +17,9 @@ from ...problem import USAGE, Problem
 
 _RECREATE = {"type": "Recreate", "rollingUpdate": None}
 
+# The annotation of a pod template that `kubectl rollout restart` sets.
+RESTARTED = "kubectl.kubernetes.io/restartedAt"
+
 
 def merged(*patches: Object) -> Object:
     """Merge several patches for a workload into one, so that the workload restarts only once."""
@@ -47,7 +50,7 @@ def _merged_container(first: Object, second: Object) -> Object:
 
 def restarting() -> Object:
     """Return the patch that replaces the pods of a workload, as `kubectl rollout restart` does."""
-    annotations = {"kubectl.kubernetes.io/restartedAt": datetime.now(UTC).isoformat()}
+    annotations = {RESTARTED: datetime.now(UTC).isoformat()}
     return {"spec": {"template": {"metadata": {"annotations": annotations}}}}
 
 

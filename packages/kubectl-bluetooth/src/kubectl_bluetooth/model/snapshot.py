@@ -437,13 +437,12 @@ class Snapshot:
         names = dict.fromkeys(option.device_class for option in devices.options)
         return [self.classes[name] for name in names if name in self.classes]
 
-    def is_ours(self, devices: Object) -> bool:
+    def is_ours(self, devices: Devices) -> bool:
         """Return whether a claim requests a device of this driver.
 
         It does if the name of the driver occurs in a selector, in the parameters or in a toleration
         of the claim or of one of its DeviceClasses.
         """
-        devices = devices if isinstance(devices, Devices) else Devices.parse(devices)
         texts = [block.driver for block in devices.config]
         for option in devices.options:
             texts += option.selectors

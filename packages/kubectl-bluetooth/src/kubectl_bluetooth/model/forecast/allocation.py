@@ -16,7 +16,7 @@ from ..claims.selector_mismatch import expressions
 from ..kinds.claims import Devices, RequestOption
 from ..objects import GROUP
 from ..selectors import is_understood
-from ..snapshot import Controller, Snapshot
+from ..snapshot import Controller, Snapshot, once_per_snapshot
 from .matching import matching, may_be_ours, untolerated
 
 # A tenant can write a claim for which the search would take hours.
@@ -73,12 +73,17 @@ def unmodelled(cluster: Snapshot, devices: Devices) -> Iterator[str]:
         for option in request.options:
             if option.asks_for_capacity:
                 yield "a request for capacity"
-            if not all(
-                is_understood(selector, controller.attributes)
-                for controller in matching(cluster, option)
-                for selector in expressions(cluster, option)
-            ):
+            if not _is_understood(cluster, option):
                 yield "a selector that only the scheduler can evaluate"
+
+
+@once_per_snapshot
+def _is_understood(cluster: Snapshot, option: RequestOption) -> bool:
+    return all(
+        is_understood(selector, controller.attributes)
+        for selector in expressions(cluster, option)
+        for controller in matching(cluster, option)
+    )
 
 
 def allocate(wanted: Sequence[Request], node: str, free: frozenset[str]) -> Allocation | None:
@@ -120,6 +125,7 @@ def _choices(request: Request, node: str, free: frozenset[str]) -> Iterator[Sequ
             yield ()
 
 
+@once_per_snapshot
 def _option(cluster: Snapshot, option: RequestOption) -> Option:
     has_class = option.device_class in cluster.classes
     candidates = matching(cluster, option) if has_class else []

@@ -22,7 +22,7 @@ from ..finding import Finding
 from ..kinds.claims import Devices
 from ..ownership import kept_by_node
 from ..programs import Program, allocated_to, our_claims, programs
-from ..snapshot import Controller, Snapshot
+from ..snapshot import Controller, Snapshot, once_per_snapshot
 from ..volumes import loses_volumes
 from ..workloads import Workload
 from . import placement
@@ -365,8 +365,8 @@ class _Search:
     def _rivals(self, mine: Sequence[Controller], free: Sequence[str]) -> Iterator[Workload]:
         """Yield the workloads whose waiting pods could start with one of the controllers `mine`."""
         cluster = self._cluster
-        for program in programs(cluster):
-            if program.workload == self._program.workload or not _is_waiting(cluster, program):
+        for program in _waiting(cluster):
+            if program.workload == self._program.workload:
                 continue
             demand = Demand.of(cluster, program)
             if set(demand.standing_claims) & set(self._demand.standing_claims):
@@ -389,13 +389,25 @@ def _fewest(
     optional: Sequence[Workload],
     worth: Callable[[Collection[Workload]], tuple[int, ...]],
 ) -> list[Workload]:
-    """Return `stopped` without the `optional` workloads whose stop adds nothing to its `worth`."""
+    """Return `stopped` without the `optional` workloads whose stop adds nothing to its `worth`.
+
+    Earlier workloads are spared first. Most can be spared, so they are tried in groups.
+    """
     most = worth(stopped)
-    for spared in optional:
-        others = [workload for workload in stopped if workload != spared]
+    groups = [optional] if optional else []
+    while groups:
+        spared = groups.pop()
+        others = [workload for workload in stopped if workload not in spared]
         if worth(others) >= most:
             stopped = others
+        elif half := len(spared) // 2:
+            groups += (spared[half:], spared[:half])
     return list(stopped)
+
+
+@once_per_snapshot
+def _waiting(cluster: Snapshot) -> list[Program]:
+    return [program for program in programs(cluster) if _is_waiting(cluster, program)]
 
 
 def _is_waiting(cluster: Snapshot, program: Program) -> bool:

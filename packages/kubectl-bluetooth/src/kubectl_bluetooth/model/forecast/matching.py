@@ -6,9 +6,10 @@ from ..claims.selector_mismatch import expressions, fits
 from ..kinds.claims import DeviceRequest, Devices, RequestOption
 from ..kinds.taints import Taint
 from ..programs import Program, our_claims
-from ..snapshot import Controller, Snapshot
+from ..snapshot import Controller, Snapshot, once_per_snapshot
 
 
+@once_per_snapshot
 def matching(cluster: Snapshot, option: RequestOption) -> list[Controller]:
     """Return the controllers, free or not, that match the DeviceClass and selectors of a request.
 

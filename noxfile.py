@@ -477,6 +477,7 @@ def bench(session: nox.Session) -> None:
         ("bluezclient", "adverts"),
         ("draplugin", "prepare"),
         ("draplugin", "idle"),
+        ("kubectl-bluetooth", "commands"),
         ("kubectl-bluetooth", "listing"),
         ("operator", "load"),
         ("operator", "passes"),

@@ -14,8 +14,8 @@ from typing import NamedTuple
 
 import pytest
 import yaml
-from kubectl_bluetooth.cluster import read_cluster
 from kubectl_bluetooth.cluster.kubectl import Kubectl
+from kubectl_bluetooth.commands.doctor.survey import read_workloads, survey
 from kubectl_bluetooth.commands.doctor.workloads import findings
 from kubectl_bluetooth.model.variables import PROTON, SDL
 
@@ -528,7 +528,8 @@ def diagnosis(den, status, pattern):
     """Wait for such a finding. This asks only doctor's check of the workloads, which is quicker."""
 
     def look():
-        return [asdict(finding) for finding in findings(read_cluster.read(Kubectl()))]
+        cluster = read_workloads(Kubectl(), survey(Kubectl()))
+        return [asdict(finding) for finding in findings(cluster)]
 
     wait_until(
         look, pattern, accept=partial(about_the_game, status=status, pattern=pattern), seconds=90

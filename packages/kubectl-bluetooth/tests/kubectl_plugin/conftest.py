@@ -12,6 +12,8 @@ from kubectl_bluetooth.cluster.kubectl import Event, Kubectl, KubectlError, Obje
 from kubectl_bluetooth.terminal import Terminal
 
 RECORDED = Path(__file__).parent / "recorded"
+# The start of the call that lists the claims, the templates and the kinds without a namespace.
+OVERVIEW = "get resourceclaims.resource.k8s.io,"
 # One object for each reason, as the operator writes them.
 OBJECTS: list[Object] = [
     json.loads(line) for line in (RECORDED / "objects.jsonl").read_text().splitlines()
@@ -41,7 +43,7 @@ class RecordedKubectl(Kubectl):
     ) -> None:
         super().__init__(*options)
         # Unless a test says otherwise, the cluster has no claims and no templates.
-        self._answers = {"get resourceclaims.resource.k8s.io,": "", **answers}
+        self._answers = {OVERVIEW: {"items": []}, **answers}
         self._events = events
         self.calls: list[str] = []
 

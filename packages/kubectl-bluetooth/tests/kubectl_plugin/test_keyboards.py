@@ -16,7 +16,7 @@ from kubectl_bluetooth.model.claims.selection import Selection
 from kubectl_bluetooth.model.objects import PERIPHERALS
 from kubectl_bluetooth.problem import Problem
 
-from .conftest import RecordedKubectl, refused
+from .conftest import OVERVIEW, RecordedKubectl, refused
 from .household import NAMES, App, Home, Person, as_the_page_sees, forecast_of, household, stopped
 
 KEYS = NAMES["keys"]
@@ -223,14 +223,12 @@ def test_the_claim_of_a_kiosk_skips_a_reserved_keyboard_without_the_policy():
 @pytest.mark.parametrize(
     ("error", "expected"), [(None, True), ("NotFound", False), ("", False), ("Forbidden", None)]
 )
-def test_the_policy_is_unknown_to_a_user_who_may_not_read_it(monkeypatch, error, expected):
+def test_the_policy_is_unknown_to_a_user_who_may_not_read_it(error, expected):
     keyboard = {"kind": "Peripheral", **household("keys:@work").peripherals[KEYS].raw}
     answers = {
-        "get pods": {"items": [keyboard]},
-        "get resourceslices": {"items": []},
+        OVERVIEW: {"items": [keyboard]},
         "get mutating": {} if error is None else refused(error),
     }
-    monkeypatch.setattr(RecordedKubectl, "without_namespace", lambda self: self)
     assert read_cluster.read(RecordedKubectl(answers)).has_reservation_policy is expected
 
 

@@ -1,9 +1,9 @@
 """The plugin says when the operator is older than the previous release."""
 
 from dataclasses import replace
-from unittest.mock import Mock
 
 import pytest
+from kubectl_bluetooth.cluster.lists import Lists
 from kubectl_bluetooth.commands.doctor import page
 from kubectl_bluetooth.commands.use import remarks
 from kubectl_bluetooth.commands.use.goal import Goal
@@ -63,13 +63,12 @@ def test_use_says_it_below_its_plan():
 
 
 def test_doctor_reports_a_policy_of_the_page_that_lacks_its_limits():
-    def items(kind):
-        spec = {"validationActions": ["Deny"], "variables": []}
-        return [
-            {"metadata": {"name": name}, "spec": spec | {"policyName": name}}
-            for name in page._POLICIES
-        ]
-
-    findings = list(page._guards(Mock(items=items), {}))
+    spec = {"validationActions": ["Deny"], "variables": []}
+    objects = [
+        {"kind": kind.name, "metadata": {"name": name}, "spec": spec | {"policyName": name}}
+        for name in page._POLICIES
+        for kind in (page.POLICY, page.POLICY_BINDING)
+    ]
+    findings = list(page._guards(Lists(objects), {}))
     assert [finding.status for finding in findings] == ["problem"] * 3
     assert "does not limit RADIOS" in findings[0].text

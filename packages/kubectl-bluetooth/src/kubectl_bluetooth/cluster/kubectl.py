@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import queue
 import re
 import subprocess
@@ -20,22 +21,29 @@ from ..model.objects import Object as Object
 # lines of its libraries (klog), and the last line of `kubectl __complete`.
 _ERROR = re.compile(r"error|unable to |the |\* |[efiw]\d{4} |completion ended", re.IGNORECASE)
 _LOG_LINE = re.compile(r"^[EFIW]\d{4} .*\n?", re.MULTILINE)
+# The plugin lists this kind in the version that the cluster prefers, so a user can do nothing about
+# the API server's warning that this version will end.
+_OLD_RULES = re.compile(r"Warning: \S+ DeviceTaintRule is deprecated")
+# With the default of 100, kubectl spends a fifth of a short call in Go's garbage collector:
+# https://go.dev/doc/gc-guide#GOGC
+_GO_SETTINGS = {"GOGC": "400"}
 
 
 class KubectlError(Exception):
     """Raised when kubectl fails. The message is kubectl's error output.
 
     `reason` is the reason that the API server gave (metav1.StatusReason), such as NotFound. It is
-    empty if the output names no reason.
+    empty if the output names no reason. `output` is what kubectl has printed to stdout.
     """
 
-    def __init__(self, message: str) -> None:
+    def __init__(self, message: str, output: str = "") -> None:
         # kubectl logs an unreachable API server several times before it prints the message for the
         # user.
         text = _LOG_LINE.sub("", message).strip() or message.strip()
         super().__init__(text or "kubectl has failed. Its output is above.")
         found = re.search(r"^Error from server \((\w+)\)", message, re.MULTILINE)
         self.reason = found[1] if found else ""
+        self.output = output
 
 
 @dataclass(frozen=True)
@@ -100,7 +108,7 @@ class Kubectl:
             writer.join()
             reader.join()
         if process.returncode:
-            raise KubectlError("".join(errors))
+            raise KubectlError("".join(errors), output)
         return output
 
     def get(self, *arguments: str) -> Object:
@@ -206,6 +214,7 @@ class Kubectl:
         try:
             return subprocess.Popen(
                 ["kubectl", *arguments[:end], *options, *arguments[end:]],
+                env={**_GO_SETTINGS, **os.environ},
                 stdin=stdin,
                 stdout=subprocess.PIPE,
                 stderr=subprocess.PIPE,
@@ -247,7 +256,7 @@ def _read_errors(stream: IO[str], errors: list[str]) -> None:
     for line in stream:
         if _ERROR.match(line):
             errors.append(line)
-        else:
+        elif not _OLD_RULES.match(line):
             print(line, end="", file=sys.stderr, flush=True)
 
 

@@ -1,53 +1,172 @@
 """Reads the Kubernetes objects that show whether workloads have received their controllers.
 
-These are pods, workloads, nodes, ResourceClaims and their templates, DeviceClasses, ResourceSlices,
-Peripherals, and for a pod that waits, the Events and DeviceTaintRules. `model.diagnosis` examines
-them.
+One kubectl process reads the overview: the kinds without a namespace, and the claims and templates
+of all namespaces. One more process for each namespace with a claim or a template for this driver
+reads its pods, workloads and related objects. So the pods of other namespaces cost nothing.
 """
 
 from __future__ import annotations
 
+from collections.abc import Collection, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
+from functools import partial
 
-from ..model.objects import GROUP, PERIPHERALS
+from ..model import objects
+from ..model.objects import GROUP
 from ..model.ownership import RESERVATION_POLICY
 from ..model.snapshot import Snapshot
 from .kubectl import Kubectl, KubectlError, Object
+from .lists import Kind, Lists, is_missing, list_kinds
 
 CLAIMS, TEMPLATES, CLASSES, SLICES = (
     f"{plural}.resource.k8s.io"
     for plural in ("resourceclaims", "resourceclaimtemplates", "deviceclasses", "resourceslices")
 )
 OUR_SLICES = (SLICES, f"--field-selector=spec.driver={GROUP}")
-_EVENTS = ("events", "--field-selector=involvedObject.kind=Pod")
-# The field managers of a workload show which tool applies it.
-WITH_MANAGERS = "--show-managed-fields"
-_NEEDED = ("pods", CLAIMS, TEMPLATES, CLASSES, PERIPHERALS)
-_OPTIONAL = ("deployments.apps", "statefulsets.apps", "daemonsets.apps", "nodes")
+
+POD = Kind("Pod", "pods")
+NODE = Kind("Node", "nodes")
+CLAIM = Kind("ResourceClaim", CLAIMS)
+TEMPLATE = Kind("ResourceClaimTemplate", TEMPLATES)
+CLASS = Kind("DeviceClass", CLASSES)
+SLICE = Kind("ResourceSlice", SLICES)
+PERIPHERAL = Kind("Peripheral", objects.PERIPHERALS)
+DEPLOYMENT = Kind("Deployment", "deployments.apps")
+STATEFULSET = Kind("StatefulSet", "statefulsets.apps")
+DAEMONSET = Kind("DaemonSet", "daemonsets.apps")
+_WITHOUT_NAMESPACE = (
+    CLASS,
+    SLICE,
+    PERIPHERAL,
+    NODE,
+    Kind("DeviceTaintRule", "devicetaintrules.resource.k8s.io"),
+    Kind("PersistentVolume", "persistentvolumes"),
+)
+# kubectl lists the kinds in this order. The claims are read again after the pods, so that a pod is
+# never newer than its claim.
+_IN_NAMESPACE = (
+    POD,
+    CLAIM,
+    TEMPLATE,
+    DEPLOYMENT,
+    STATEFULSET,
+    DAEMONSET,
+    Kind("Event", "events"),
+    Kind("ResourceQuota", "resourcequotas"),
+    Kind("PersistentVolumeClaim", "persistentvolumeclaims"),
+)
+_NEEDED = (POD, CLAIM, TEMPLATE, CLASS, SLICE, PERIPHERAL)
 
 
 def read(kubectl: Kubectl, namespace: str = "") -> Snapshot:
-    """Read the pods, workloads, claims and Bluetooth devices of the cluster for a diagnosis.
+    """Read the Bluetooth devices, and the workloads of `namespace` and of all that claim devices.
 
-    Each kind is read from all namespaces or, if the user may not do that, only from `namespace`.
-    Nodes and kinds of workload that the user may not list are left out, but all pods are still
-    examined. Raises KubectlError if anything else cannot be read.
+    If `namespace` is given, the user needs no rights in other namespaces. Raises KubectlError if
+    its pods, claims or templates cannot be read, or the classes, slices or Peripherals. Any other
+    kind may be forbidden or missing.
     """
-    kubectl = kubectl.without_namespace()
+    return read_namespaces(kubectl, read_overview(kubectl), namespace)
+
+
+def read_if_used(kubectl: Kubectl) -> Snapshot:
+    """Read the cluster's pods, workloads and claims if possible, or return an empty Snapshot.
+
+    This is for commands that also work without these objects, such as `list` and `rename`. The
+    result is empty if kubectl fails, for example because the user may not read them.
+    """
+    try:
+        return read(kubectl, kubectl.namespace)
+    except KubectlError:
+        return Snapshot()
+
+
+def read_overview(kubectl: Kubectl, *more: Kind) -> Lists:
+    """List all claims and templates, the kinds without a namespace, and the kinds in `more`."""
+    return list_kinds(kubectl, (CLAIM, TEMPLATE, *_WITHOUT_NAMESPACE, *more), "--all-namespaces")
+
+
+def read_namespaces(
+    kubectl: Kubectl, overview: Lists, namespace: str, more: Collection[str] = ()
+) -> Snapshot:
+    """Complete an overview as `read` does. `more` names further namespaces to read."""
+    found = _of_kinds(overview, _WITHOUT_NAMESPACE)
+    unreadable = _forbidden(overview, _WITHOUT_NAMESPACE)
+    try:
+        claiming = _claiming_namespaces(overview)
+    except KubectlError as error:
+        if not namespace or error.reason != "Forbidden":
+            raise
+        claiming = set()
+    names = sorted({namespace, *claiming, *more} - {""})
     with ThreadPoolExecutor() as pool:
-        slices = pool.submit(_items, kubectl, namespace, *OUR_SLICES)
-        objects = _objects(kubectl, namespace)
-        events: list[Object] = []
-        rules: list[Object] = []
-        if any(map(_waits_with_claim, (item for item in objects if item["kind"] == "Pod"))):
-            reading = pool.submit(_taint_rules, kubectl)
-            events = _items(kubectl, namespace, *_EVENTS)
-            rules = reading.result()
-    found = Snapshot.of([*objects, *slices.result(), *events, *rules])
-    if any(known.reserved_for for known in found.peripherals.values()):
-        return replace(found, has_reservation_policy=_has_reservation_policy(kubectl))
+        answers = list(pool.map(partial(_read_namespace, kubectl), names))
+    for name, lists in zip(names, answers, strict=True):
+        try:
+            found += _of_kinds(lists, _IN_NAMESPACE)
+            unreadable |= _forbidden(lists, _IN_NAMESPACE)
+        except KubectlError as error:
+            if namespace in ("", name) or error.reason != "Forbidden":
+                raise
+    snapshot = Snapshot.of(found, unreadable)
+    if any(known.reserved_for for known in snapshot.peripherals.values()):
+        return replace(snapshot, has_reservation_policy=_has_reservation_policy(kubectl))
+    return snapshot
+
+
+def running_operators(kubectl: Kubectl) -> list[Object] | None:
+    """Return the running pods of the operator, or None if the user may not list them."""
+    selector = "--selector=app.kubernetes.io/name=bluetooth-operator"
+    running = "--field-selector=status.phase=Running"
+    try:
+        return kubectl.items("pods", "--all-namespaces", selector, running)
+    except KubectlError:
+        return None
+
+
+def with_operators(kubectl: Kubectl, snapshot: Snapshot) -> Snapshot:
+    """Return a copy of a snapshot that also contains the `running_operators`."""
+    operators = Snapshot.of(running_operators(kubectl) or ())
+    return replace(snapshot, pods={**operators.pods, **snapshot.pods})
+
+
+def _read_namespace(kubectl: Kubectl, name: str) -> Lists:
+    return list_kinds(kubectl, _IN_NAMESPACE, f"--namespace={name}")
+
+
+def _claiming_namespaces(overview: Lists) -> set[str]:
+    """Return the namespaces that contain a claim or a template for this driver's devices."""
+    known = Snapshot.of(_of_kinds(overview, (CLASS, CLAIM, TEMPLATE)))
+    holding = (claim for claim in known.claims.values() if claim.results)
+    asking = (
+        item
+        for items in (known.claims, known.templates)
+        for item in items.values()
+        if known.is_ours(item.devices)
+    )
+    return {item.namespace for item in (*holding, *asking)}
+
+
+def _of_kinds(lists: Lists, kinds: Iterable[Kind]) -> list[Object]:
+    """Return the objects of these kinds, without the ResourceSlices of other drivers.
+
+    Raises the error of a kind, unless the kind is not needed, and is forbidden or missing.
+    """
+    found: list[Object] = []
+    for kind in kinds:
+        try:
+            items = lists.items(kind)
+        except KubectlError as error:
+            if kind in _NEEDED or not (error.reason == "Forbidden" or is_missing(error)):
+                raise
+            continue
+        found += (item for item in items if kind != SLICE or item["spec"]["driver"] == GROUP)
     return found
+
+
+def _forbidden(lists: Lists, kinds: Collection[Kind]) -> set[str]:
+    errors = lists.errors.items()
+    return {kind.name for kind, error in errors if kind in kinds and error.reason == "Forbidden"}
 
 
 def _has_reservation_policy(kubectl: Kubectl) -> bool | None:
@@ -58,68 +177,3 @@ def _has_reservation_policy(kubectl: Kubectl) -> bool | None:
         # kubectl gives no reason if the cluster lacks the kind.
         return None if error.reason == "Forbidden" else False
     return True
-
-
-def _waits_with_claim(pod: Object) -> bool:
-    return pod.get("status", {}).get("phase") == "Pending" and "resourceClaims" in pod["spec"]
-
-
-def _taint_rules(kubectl: Kubectl) -> list[Object]:
-    """List the DeviceTaintRules. Many clusters lack that kind, and many users may not read it."""
-    try:
-        return kubectl.items("devicetaintrules.resource.k8s.io")
-    except KubectlError:
-        return []
-
-
-def _objects(kubectl: Kubectl, namespace: str) -> list[Object]:
-    """List pods, workloads, ResourceClaims and their templates, DeviceClasses and Peripherals.
-
-    One call of kubectl is enough if the user may list all of them in all namespaces. Otherwise each
-    kind is listed separately, and nodes and workloads are left out if they are forbidden.
-    """
-    try:
-        return kubectl.items(",".join((*_NEEDED, *_OPTIONAL)), "--all-namespaces", WITH_MANAGERS)
-    except KubectlError as error:
-        if error.reason != "Forbidden":
-            raise
-
-    def of_kind(kind: str) -> list[Object]:
-        try:
-            return _items(kubectl, namespace, kind, WITH_MANAGERS)
-        except KubectlError as error:
-            if kind in _NEEDED or error.reason != "Forbidden":
-                raise
-            return []
-
-    with ThreadPoolExecutor() as pool:
-        return [item for found in pool.map(of_kind, (*_NEEDED, *_OPTIONAL)) for item in found]
-
-
-def _items(kubectl: Kubectl, namespace: str, *arguments: str) -> list[Object]:
-    """List objects in all namespaces or, if that is forbidden, in `namespace` if one is given."""
-    try:
-        return kubectl.items(*arguments, "--all-namespaces")
-    except KubectlError as error:
-        if not namespace or error.reason != "Forbidden":
-            raise
-        return kubectl.items(*arguments, f"--namespace={namespace}")
-
-
-def read_if_used(kubectl: Kubectl) -> Snapshot:
-    """Read the cluster's pods, workloads and claims if possible, or return an empty Snapshot.
-
-    This is for commands that also work without these objects, such as `list` and `rename`. The
-    result is empty if kubectl fails, for example because the user may not read them. It is also
-    empty if the cluster contains no claims and no templates, which saves listing all pods.
-    """
-    try:
-        names = ("get", f"{CLAIMS},{TEMPLATES}", "--all-namespaces", "--output=name")
-        if not kubectl.run(*names).strip():
-            return Snapshot()
-    except KubectlError:
-        pass  # the user may still be allowed to read one namespace
-    try:
-        return read(kubectl, kubectl.namespace)
-    except KubectlError:
-        return Snapshot()

@@ -14,7 +14,7 @@ from ..problem import USAGE, Problem
 from . import lookup
 from .kubectl import Kubectl, KubectlError, Object
 from .lookup import address_in, find
-from .read_cluster import WITH_MANAGERS
+from .lists import WITH_MANAGERS
 
 _KINDS = {
     **dict.fromkeys(("deployment", "deployments", "deploy"), "deployment"),

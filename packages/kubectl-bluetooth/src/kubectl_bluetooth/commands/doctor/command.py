@@ -10,23 +10,25 @@ from __future__ import annotations
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, replace
 from functools import partial
+from itertools import chain
 
 from ...cluster import read_cluster
 from ...cluster.kubectl import Kubectl, KubectlError, Object
+from ...cluster.lists import Lists
 from ...cluster.taints import has_taints
 from ...model.finding import Finding, Unchecked
-from ...model.kinds.pods import Pod
-from ...model.objects import PERIPHERALS, Peripheral
+from ...model.objects import Peripheral
 from ...model.operator_release import too_old
 from ...problem import OK, UNFINISHED
 from ...terminal import Terminal
 from ...terminal.output import write
 from . import devices, host_bus
-from .cluster import checks, kubernetes, run_check, who_may_read_keys
+from .cluster import checks, kubernetes, of_api_server, run_check, who_may_read_keys
 from .keys_in_other_namespaces import find_keys_elsewhere
-from .nodes import on_node, running_operators
+from .nodes import on_node
 from .page import findings as of_the_page
 from .summary import summary
+from .survey import read_workloads, survey
 from .workloads import findings as of_workloads
 from .workloads import without_tolerations
 
@@ -43,24 +45,25 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str, *, shows_all: bool
     # This check runs first and lets a KubectlError end the command. Without a connection, all other
     # checks would report the same error.
     findings = list(kubernetes(kubectl.run("version", "--output=json")))
-    pods = running_operators(kubectl)
-    if about_release := too_old(map(Pod.parse, pods or ())):
-        findings.append(Finding("warning", about_release))
-    served = None if pods is None else {pod["spec"]["nodeName"] for pod in pods}
-    left, about_keys = find_keys_elsewhere(kubectl.without_namespace())
-    about_rights = who_may_read_keys(kubectl)
-    findings.append(about_rights)
-    to_run = checks(served, left, lacks_rbac=about_rights.status == "problem")
     with ThreadPoolExecutor() as pool:
-        for found in pool.map(lambda check: run_check(kubectl, check), to_run):
-            findings += found
-        findings += about_keys
-        peripherals = _peripherals(kubectl)
-        of_household = [*devices.findings(peripherals, served), *_workloads(kubectl, pods or [])]
-        findings += of_household
-        findings += of_the_page(kubectl.without_namespace())
-        for found in pool.map(lambda pod: on_node(kubectl, pod), pods or ()):
-            findings += found
+        operators = pool.submit(read_cluster.running_operators, kubectl)
+        rights = pool.submit(who_may_read_keys, kubectl)
+        of_server = pool.submit(lambda: list(of_api_server(kubectl)))
+        found = survey(kubectl)
+        pods = operators.result()
+        of_nodes = pool.map(partial(on_node, kubectl), pods or ())
+        of_page = pool.submit(of_the_page, kubectl, found)
+        of_programs = pool.submit(_workloads, kubectl, found, pods or [])
+        left, about_keys = find_keys_elsewhere(kubectl, found)
+    if about_release := too_old(pods or ()):
+        findings.append(Finding("warning", about_release))
+    findings += [rights.result(), *of_server.result()]
+    served = None if pods is None else {pod["spec"]["nodeName"] for pod in pods}
+    for check in checks(served, left, lacks_rbac=rights.result().status == "problem"):
+        findings += run_check(found, check)
+    peripherals = _peripherals(found)
+    of_household = [*devices.findings(peripherals, served), *of_programs.result()]
+    findings += [*about_keys, *of_household, *of_page.result(), *chain.from_iterable(of_nodes)]
     if pods is None:
         cause = "The pods of the operator cannot be listed."
         findings.append(Unchecked.of("The nodes", cause))
@@ -79,18 +82,18 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str, *, shows_all: bool
     return UNFINISHED if any(finding.status == "problem" for finding in findings) else OK
 
 
-def _peripherals(kubectl: Kubectl) -> list[Peripheral]:
-    """Read the paired devices. If that fails, the check of their conditions reports the error."""
+def _peripherals(found: Lists) -> list[Peripheral]:
+    """Return the paired devices. The check of their conditions reports a failed list."""
     try:
-        return [Peripheral.parse(item) for item in kubectl.items(PERIPHERALS)]
+        return [Peripheral.parse(item) for item in found.items(read_cluster.PERIPHERAL)]
     except KubectlError:
         return []
 
 
-def _workloads(kubectl: Kubectl, operators: list[Object]) -> list[Finding]:
+def _workloads(kubectl: Kubectl, found: Lists, operators: list[Object]) -> list[Finding]:
     """Read the cluster, and return the findings about the workloads that use controllers."""
     try:
-        cluster = read_cluster.read(kubectl, kubectl.namespace)
+        cluster = read_workloads(kubectl, found)
         evicted = list(without_tolerations(cluster, partial(has_taints, kubectl)))
     except KubectlError as error:
         return [Unchecked.of("Pods and their claims", error)]

@@ -10,8 +10,8 @@ from ...cluster.kubectl import Object
 from ...model.diagnosis.checks import about
 from ...model.diagnosis.mount_collisions import mounts_from_node
 from ...model.finding import Finding
-from ...model.kinds.pods import PodSpec
 from ...model.objects import GROUP
+from ...model.pod_containers import running_containers
 from ...model.programs import programs
 from ...model.snapshot import Snapshot
 
@@ -32,7 +32,7 @@ def findings(cluster: Snapshot, operators: Sequence[Object]) -> Iterator[Finding
         for pod in program.pods[:1]:
             labels = pod["metadata"].get("labels", {})
             is_ours = labels.get("app.kubernetes.io/part-of") == GROUP
-            if pod["spec"].get("nodeName") in private and not is_ours and _asks_bus(pod.spec):
+            if pod["spec"].get("nodeName") in private and not is_ours and asks_bus(pod["spec"]):
                 text = (
                     "It mounts the node's D-Bus, but finds no Bluetooth there. The component"
                     " host-bus changes that. Read its risks first: docs/start/host-bus.md."
@@ -40,10 +40,10 @@ def findings(cluster: Snapshot, operators: Sequence[Object]) -> Iterator[Finding
                 yield about(program.workload, Finding("warning", text))
 
 
-def _asks_bus(spec: PodSpec) -> bool:
-    for container in spec.running_containers:
+def asks_bus(spec: Object) -> bool:
+    for container in running_containers(spec):
         # The registry and the owner in the name of an image say nothing about the program.
-        program = container.image.rpartition("/")[2]
+        program = container.get("image", "").rpartition("/")[2]
         words = json.dumps([program, container.get("command"), container.get("args")])
         if mounts_from_node(spec, container, _BUS) and _USES_BLUETOOTH.search(words):
             return True

@@ -5,23 +5,27 @@ The operator reads the Secrets with the keys only from its own namespace.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from ...cluster import stored_keys
-from ...cluster.kubectl import Kubectl, KubectlError
+from ...cluster.kubectl import Kubectl, KubectlError, Object
+from ...cluster.lists import Lists
+from ...cluster.read_cluster import DAEMONSET
 from ...model.finding import Finding
+from ...model.kinds.metadata import Metadata
+from ...model.objects import GROUP
 
 _PLACES = r'--output=jsonpath={range .items[*]}{.metadata.namespace} {.metadata.name}{"\n"}{end}'
 
 
-def find_keys_elsewhere(kubectl: Kubectl) -> tuple[set[str], list[Finding]]:
+def find_keys_elsewhere(kubectl: Kubectl, found: Lists) -> tuple[set[str], list[Finding]]:
     """Find the devices whose keys are stored only in another namespace than the operator's.
 
     Returns the names of their Peripherals, and one finding for each such namespace, with a command
     that copies the keys to the operator.
     """
     try:
-        left = elsewhere(kubectl)
+        left = elsewhere(kubectl, found.items(DAEMONSET))
     except KubectlError as error:
         return set(), [Finding("not visible here", f"Keys in other namespaces: {error}")]
     return {device for devices in left.values() for device in devices}, [
@@ -35,13 +39,18 @@ def find_keys_elsewhere(kubectl: Kubectl) -> tuple[set[str], list[Finding]]:
     ]
 
 
-def elsewhere(kubectl: Kubectl) -> dict[str, list[str]]:
+def elsewhere(kubectl: Kubectl, daemonsets: Sequence[Object]) -> dict[str, list[str]]:
     """Return the devices whose pairing keys are stored only outside the operator's namespace.
 
     The result maps each namespace with such Secrets to the names of the devices' Peripherals. It is
     empty if the operator is not installed.
     """
-    own = {item["metadata"]["namespace"] for item in kubectl.items(*stored_keys.OPERATORS)}
+    own = {
+        metadata.namespace
+        for metadata in map(Metadata.parse, daemonsets)
+        if metadata.name == "bluetooth-operator"
+        if metadata.labels.get("app.kubernetes.io/part-of") == GROUP
+    }
     listed = kubectl.run("get", "secrets", "--all-namespaces", stored_keys.OF_OUR_TYPE, _PLACES)
     bonds = [(place, name) for place, name in _pairs(listed) if stored_keys.role(name) == "bond"]
     used = {name for place, name in bonds if place in own}

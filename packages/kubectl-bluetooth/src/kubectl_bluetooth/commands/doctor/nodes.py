@@ -13,16 +13,6 @@ from ...model.finding import Finding, Unchecked
 _ON_NODE = "bluetooth-operator doctor --json || [ $? = 3 ]"
 
 
-def running_operators(kubectl: Kubectl) -> list[Object] | None:
-    """Return the running pods of the operator, or None if the user may not list them."""
-    selector = "--selector=app.kubernetes.io/name=bluetooth-operator"
-    running = "--field-selector=status.phase=Running"
-    try:
-        return kubectl.items("pods", "--all-namespaces", selector, running)
-    except KubectlError:
-        return None
-
-
 def on_node(kubectl: Kubectl, pod: Object) -> list[Finding]:
     """Run `bluetooth-operator doctor` in one operator pod, and return the findings for its node."""
     name = pod["metadata"]["name"]

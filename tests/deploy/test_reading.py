@@ -34,14 +34,23 @@ def answers(monkeypatch):
 def playing(den):  # noqa: F811
     """A home whose game has the gamepad."""
     metadata = {"name": NAMES["hand"]}
-    den.apply({"apiVersion": "bluetooth.liken.sh/v1alpha1", "kind": "Peripheral", "metadata": metadata, "spec": {}})
+    den.apply(
+        {
+            "apiVersion": "bluetooth.liken.sh/v1alpha1",
+            "kind": "Peripheral",
+            "metadata": metadata,
+            "spec": {},
+        }
+    )
     den.apply(workload())
     den.plugin("use", "game", "--container=main", "--players=1", "--timeout=0")
     den.wait_for("hand")
     return den
 
 
-def test_the_commands_start_few_processes_and_get_no_unrelated_pod(playing, client, kubectl, answers):
+def test_the_commands_start_few_processes_and_get_no_unrelated_pod(
+    playing, client, kubectl, answers
+):
     with new_namespace(kubectl.kubeconfig) as other:
         client.create(f"/apis/apps/v1/namespaces/{other}/deployments", workload("shop"))
         path = f"/api/v1/namespaces/{other}/pods"
@@ -67,11 +76,25 @@ def test_doctor_finds_mistakes_in_a_namespace_without_claims(den, client):  # no
 def test_a_user_with_one_namespace_reads_it(playing, kubectl):
     reader = ("clusterrole", playing.namespace, "--verb=list")
     kubectl("create", *reader, "--resource=peripherals,deviceclasses,resourceslices")
-    kubectl("create", "clusterrolebinding", playing.namespace, f"--clusterrole={playing.namespace}", "--user=reader")
-    playing.kubectl("create", "role", "reader", "--verb=list", "--resource=pods,resourceclaims,resourceclaimtemplates")
+    kubectl(
+        "create",
+        "clusterrolebinding",
+        playing.namespace,
+        f"--clusterrole={playing.namespace}",
+        "--user=reader",
+    )
+    playing.kubectl(
+        "create",
+        "role",
+        "reader",
+        "--verb=list",
+        "--resource=pods,resourceclaims,resourceclaimtemplates",
+    )
     playing.kubectl("create", "rolebinding", "reader", "--role=reader", "--user=reader")
     user = Kubectl("--as=reader", f"--namespace={playing.namespace}")
-    found = wait_until(lambda: read_cluster.read_if_used(user), "the rights", accept=lambda it: it.pods)
+    found = wait_until(
+        lambda: read_cluster.read_if_used(user), "the rights", accept=lambda it: it.pods
+    )
     assert [controller.claim for controller in found.controllers] == list(found.claims)
     assert {"Node", "Deployment", "ResourceQuota"} <= found.unreadable
     kubectl("delete", "clusterrole,clusterrolebinding", playing.namespace)

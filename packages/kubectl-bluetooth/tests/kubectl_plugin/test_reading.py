@@ -114,7 +114,9 @@ def test_a_user_needs_rights_only_in_the_named_namespace(refused):
 
 def mounting(path, image="x"):
     container = {"name": "it", "image": image, "volumeMounts": [{"name": "v", "mountPath": path}]}
-    return {"spec": {"containers": [container], "volumes": [{"name": "v", "hostPath": {"path": path}}]}}
+    return {
+        "spec": {"containers": [container], "volumes": [{"name": "v", "hostPath": {"path": path}}]}
+    }
 
 
 CLAIM = f"{GROUP}/claim"

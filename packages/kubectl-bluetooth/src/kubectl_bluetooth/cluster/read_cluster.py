@@ -13,6 +13,7 @@ from dataclasses import replace
 from functools import partial
 
 from ..model import objects
+from ..model.kinds.pods import Pod
 from ..model.objects import GROUP
 from ..model.ownership import RESERVATION_POLICY
 from ..model.snapshot import Snapshot
@@ -114,20 +115,20 @@ def read_namespaces(
     return snapshot
 
 
-def running_operators(kubectl: Kubectl) -> list[Object] | None:
+def running_operators(kubectl: Kubectl) -> list[Pod] | None:
     """Return the running pods of the operator, or None if the user may not list them."""
     selector = "--selector=app.kubernetes.io/name=bluetooth-operator"
     running = "--field-selector=status.phase=Running"
     try:
-        return kubectl.items("pods", "--all-namespaces", selector, running)
+        return [*map(Pod.parse, kubectl.items("pods", "--all-namespaces", selector, running))]
     except KubectlError:
         return None
 
 
 def with_operators(kubectl: Kubectl, snapshot: Snapshot) -> Snapshot:
     """Return a copy of a snapshot that also contains the `running_operators`."""
-    operators = Snapshot.of(running_operators(kubectl) or ())
-    return replace(snapshot, pods={**operators.pods, **snapshot.pods})
+    operators = {pod.key: pod for pod in running_operators(kubectl) or ()}
+    return replace(snapshot, pods={**operators, **snapshot.pods})
 
 
 def _read_namespace(kubectl: Kubectl, name: str) -> Lists:

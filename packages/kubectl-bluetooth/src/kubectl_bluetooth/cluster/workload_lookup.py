@@ -13,8 +13,8 @@ from ..model.snapshot import MAX_NAME
 from ..problem import USAGE, Problem
 from . import lookup
 from .kubectl import Kubectl, KubectlError, Object
-from .lookup import address_in, find
 from .lists import WITH_MANAGERS
+from .lookup import address_in, find
 
 _KINDS = {
     **dict.fromkeys(("deployment", "deployments", "deploy"), "deployment"),

@@ -13,10 +13,11 @@ from functools import partial
 from itertools import chain
 
 from ...cluster import read_cluster
-from ...cluster.kubectl import Kubectl, KubectlError, Object
+from ...cluster.kubectl import Kubectl, KubectlError
 from ...cluster.lists import Lists
 from ...cluster.taints import has_taints
 from ...model.finding import Finding, Unchecked
+from ...model.kinds.pods import Pod
 from ...model.objects import Peripheral
 from ...model.operator_release import too_old
 from ...problem import OK, UNFINISHED
@@ -58,7 +59,7 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str, *, shows_all: bool
     if about_release := too_old(pods or ()):
         findings.append(Finding("warning", about_release))
     findings += [rights.result(), *of_server.result()]
-    served = None if pods is None else {pod["spec"]["nodeName"] for pod in pods}
+    served = None if pods is None else {pod.spec.node_name for pod in pods}
     for check in checks(served, left, lacks_rbac=rights.result().status == "problem"):
         findings += run_check(found, check)
     peripherals = _peripherals(found)
@@ -90,7 +91,7 @@ def _peripherals(found: Lists) -> list[Peripheral]:
         return []
 
 
-def _workloads(kubectl: Kubectl, found: Lists, operators: list[Object]) -> list[Finding]:
+def _workloads(kubectl: Kubectl, found: Lists, operators: list[Pod]) -> list[Finding]:
     """Read the cluster, and return the findings about the workloads that use controllers."""
     try:
         cluster = read_workloads(kubectl, found)

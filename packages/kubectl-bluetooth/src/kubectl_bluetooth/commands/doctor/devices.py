@@ -65,7 +65,7 @@ def without_claim(cluster: Snapshot) -> Iterator[Finding]:
     """
     unused = [
         known
-        for known in map(cluster.paired, cluster.peripherals)
+        for known in cluster.peripherals.values()
         if known.inputs and not (known.claims or known.is_shared)
         if not (known.is_blocked or known.is_deleted)
     ]

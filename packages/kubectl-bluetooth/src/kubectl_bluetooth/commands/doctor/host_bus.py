@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Iterator, Sequence
 
-from ...cluster.kubectl import Object
 from ...model.diagnosis.checks import about
 from ...model.diagnosis.mount_collisions import mounts_from_node
 from ...model.finding import Finding
+from ...model.kinds.pods import Pod
 from ...model.objects import GROUP
-from ...model.pod_containers import running_containers
 from ...model.programs import programs
 from ...model.snapshot import Snapshot
 
@@ -21,18 +19,16 @@ _BUS = "/run/dbus"
 _USES_BLUETOOTH = re.compile(r"home-?assistant|theengs|bluez|bluetooth|\bble(\b|2)", re.IGNORECASE)
 
 
-def findings(cluster: Snapshot, operators: Sequence[Object]) -> Iterator[Finding]:
+def findings(cluster: Snapshot, operators: Sequence[Pod]) -> Iterator[Finding]:
     """Yield a warning for each such workload. `operators` are the running pods of the operator."""
     private = {
-        pod["spec"]["nodeName"]
+        pod.spec.node_name
         for pod in operators
-        if all(volume["name"] != "host-bus" for volume in pod["spec"].get("volumes", ()))
+        if all(volume.name != "host-bus" for volume in pod.spec.volumes)
     }
     for program in programs(cluster):
         for pod in program.pods[:1]:
-            labels = pod["metadata"].get("labels", {})
-            is_ours = labels.get("app.kubernetes.io/part-of") == GROUP
-            if pod["spec"].get("nodeName") in private and not is_ours and asks_bus(pod["spec"]):
+            if pod.spec.node_name in private and asks_bus(pod):
                 text = (
                     "It mounts the node's D-Bus, but finds no Bluetooth there. The component"
                     " host-bus changes that. Read its risks first: docs/start/host-bus.md."
@@ -40,11 +36,13 @@ def findings(cluster: Snapshot, operators: Sequence[Object]) -> Iterator[Finding
                 yield about(program.workload, Finding("warning", text))
 
 
-def asks_bus(spec: Object) -> bool:
-    for container in running_containers(spec):
+def asks_bus(pod: Pod) -> bool:
+    """Return whether a pod that is not a part of the product mounts the bus for Bluetooth."""
+    if pod.labels.get("app.kubernetes.io/part-of") == GROUP:
+        return False
+    for container in pod.spec.running_containers:
         # The registry and the owner in the name of an image say nothing about the program.
-        program = container.get("image", "").rpartition("/")[2]
-        words = json.dumps([program, container.get("command"), container.get("args")])
-        if mounts_from_node(spec, container, _BUS) and _USES_BLUETOOTH.search(words):
+        words = " ".join((container.image.rpartition("/")[2], *container.command))
+        if mounts_from_node(pod.spec, container, _BUS) and _USES_BLUETOOTH.search(words):
             return True
     return False

@@ -5,20 +5,19 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 
-from ...cluster.kubectl import Kubectl, KubectlError, Object
+from ...cluster.kubectl import Kubectl, KubectlError
 from ...model.finding import Finding, Unchecked
+from ...model.kinds.pods import Pod
 
 # The exit status 3 means that a check has found a problem. The shell turns it into 0, because
 # kubectl would report it as an error.
 _ON_NODE = "bluetooth-operator doctor --json || [ $? = 3 ]"
 
 
-def on_node(kubectl: Kubectl, pod: Object) -> list[Finding]:
+def on_node(kubectl: Kubectl, pod: Pod) -> list[Finding]:
     """Run `bluetooth-operator doctor` in one operator pod, and return the findings for its node."""
-    name = pod["metadata"]["name"]
-    namespace = pod["metadata"]["namespace"]
-    node = pod["spec"]["nodeName"]
-    arguments = (name, f"--namespace={namespace}", "--container=operator")
+    node = pod.spec.node_name
+    arguments = (pod.name, f"--namespace={pod.namespace}", "--container=operator")
     try:
         answer = kubectl.run("exec", *arguments, "--", "sh", "-c", _ON_NODE)
     except KubectlError as error:

@@ -12,7 +12,14 @@ from urllib.parse import urlencode
 
 from ...cluster.kubectl import Kubectl, Object
 from ...cluster.lists import Kind, Lists, list_as_stored
-from ...cluster.read_cluster import DAEMONSET, DEPLOYMENT, POD, STATEFULSET, read_namespaces, read_overview
+from ...cluster.read_cluster import (
+    DAEMONSET,
+    DEPLOYMENT,
+    POD,
+    STATEFULSET,
+    read_namespaces,
+    read_overview,
+)
 from ...model.diagnosis.annotation_mistakes import misplaced, mistakes
 from ...model.diagnosis.mount_collisions import reads_input_of_node
 from ...model.kinds.pods import Pod
@@ -75,5 +82,5 @@ def _is_notable(pod: Pod) -> bool:
         or CLAIM_ANNOTATION in pod.annotations
         or any(mistakes(pod))
         or reads_input_of_node(pod.spec)
-        or asks_bus(pod.spec)
+        or asks_bus(pod)
     )

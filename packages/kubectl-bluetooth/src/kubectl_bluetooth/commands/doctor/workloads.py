@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable, Iterator
 
-from ...cluster.kubectl import Object
 from ...model.claims import tolerations
 from ...model.claims.selection import Selection
 from ...model.diagnosis import privilege
@@ -15,7 +13,7 @@ from ...model.forecast.forecast import forecast
 from ...model.forecast.handover import missing_reservations
 from ...model.forecast.shortage import RECREATE
 from ...model.forecast.turn import notes_on_tools, to_stop_rivals
-from ...model.objects import GROUP
+from ...model.kinds.claims import DeviceClass
 from ...model.ownership import reservation_command
 from ...model.programs import (
     Program,
@@ -26,7 +24,7 @@ from ...model.programs import (
     programs,
 )
 from ...model.replacement import is_rolling
-from ...model.snapshot import Snapshot, results
+from ...model.snapshot import Snapshot
 from .devices import without_claim
 
 _EVICTED = "Such a claim has no tolerations, so its pod is deleted when the controller sleeps."
@@ -46,14 +44,14 @@ def findings(cluster: Snapshot) -> list[Finding]:
     return list(dict.fromkeys((*found, *without_claim(cluster))))
 
 
-def _of_class(item: Object) -> Iterator[Finding]:
+def _of_class(item: DeviceClass) -> Iterator[Finding]:
     """Yield a warning if a DeviceClass of this driver sets an extendedResourceName.
 
     A claim that is generated for such a resource has no tolerations, so its pod is deleted when the
     controller sleeps.
     """
-    if "extendedResourceName" in item["spec"] and GROUP in json.dumps(item["spec"]):
-        name = item["metadata"]["name"]
+    if item.extended_resource and item.is_ours:
+        name = item.name
         removal = '{"spec":{"extendedResourceName":null}}'
         text = f"DeviceClass {name} has an extendedResourceName. {_EVICTED}"
         yield Finding("warning", text, f"kubectl patch deviceclass {name} --patch='{removal}'")
@@ -68,8 +66,8 @@ def _warnings(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     workload = program.workload
     next_pod = program.next_pod
     for pod in program.pods:
-        name = pod["status"].get("extendedResourceClaimStatus", {}).get("resourceClaimName")
-        if results(cluster.claims.get(f"{workload.namespace}/{name}", {})):
+        generated = cluster.claims.get(f"{pod.namespace}/{pod.extended_claim}")
+        if generated is not None and generated.results:
             text = (
                 f"It requests a controller in resources.limits. {_EVICTED} Remove that limit, and"
                 " run:"
@@ -77,7 +75,7 @@ def _warnings(cluster: Snapshot, program: Program) -> Iterator[Finding]:
             yield Finding("warning", text, workload.use)
     for pod in [next_pod] if next_pod else program.pods:
         claims = list(our_claims(cluster, pod))
-        has_template = any("resourceClaimTemplateName" in claim.entry for claim in claims)
+        has_template = any(claim.entry.template for claim in claims)
         if has_template and workload.kind == "deployment" and _is_rolling(program):
             text = "A rolling update starts its new pod while the old one has the controller."
             yield Finding("warning", text, f"kubectl patch {workload.arguments} {RECREATE}")

@@ -223,10 +223,19 @@ class DeviceClass(Resource, Scaffold):
     # The CEL expressions.
     selectors: tuple[str, ...]
     config: tuple[Config, ...]
+    # The name by which `resources.limits` can request a device of the class, or empty.
+    extended_resource: str
     raw: Object = field(repr=False, compare=False)
 
     @classmethod
     def parse(cls, item: Object) -> Self:
         """Parse a DeviceClass."""
         config = tuple(map(Config.parse, at(item, "spec", "config")))
-        return cls(Metadata.parse(item), _selectors(at(item, "spec")), config, item)
+        resource = at(item, "spec").get("extendedResourceName", "")
+        return cls(Metadata.parse(item), _selectors(at(item, "spec")), config, resource, item)
+
+    @property
+    def is_ours(self) -> bool:
+        """Whether the name of this driver occurs in a selector or in the parameters."""
+        texts = (*self.selectors, *(block.driver for block in self.config))
+        return any(GROUP in text for text in texts)

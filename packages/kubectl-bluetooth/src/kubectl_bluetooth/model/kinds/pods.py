@@ -65,6 +65,8 @@ class Container(Scaffold):
 
     name: str
     image: str
+    # The words of `command`, and then the words of `args`.
+    command: tuple[str, ...]
     mounts: tuple[Mount, ...]
     # The names of the pod's claims that the container uses.
     claims: tuple[str, ...]
@@ -87,6 +89,7 @@ class Container(Scaffold):
         return cls(
             name=container.get("name", ""),
             image=container.get("image", ""),
+            command=(*at(container, "command"), *at(container, "args")),
             mounts=tuple(map(Mount.parse, at(container, "volumeMounts"))),
             claims=tuple(claim["name"] for claim in at(resources, "claims")),
             requests=at(resources, "requests"),
@@ -230,6 +233,8 @@ class Pod(Resource, Scaffold):
     init_statuses: tuple[ContainerStatus, ...]
     # For each entry of resourceClaims with a template, the name of the generated ResourceClaim.
     generated_claims: Mapping[str, str]
+    # The name of the ResourceClaim that the scheduler has generated for `resources.limits`.
+    extended_claim: str
     raw: Object = field(repr=False, compare=False)
 
     @classmethod
@@ -247,6 +252,7 @@ class Pod(Resource, Scaffold):
                 entry["name"]: entry.get("resourceClaimName") or ""
                 for entry in at(status, "resourceClaimStatuses")
             },
+            extended_claim=at(status, "extendedResourceClaimStatus").get("resourceClaimName", ""),
             raw=item,
         )
 

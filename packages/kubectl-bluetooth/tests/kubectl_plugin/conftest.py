@@ -13,7 +13,7 @@ from kubectl_bluetooth.terminal import Terminal
 
 RECORDED = Path(__file__).parent / "recorded"
 # The start of the call that lists the claims, the templates and the kinds without a namespace.
-OVERVIEW = "get resourceclaims.resource.k8s.io,"
+OVERVIEW = "get resourceclaims.v1.resource.k8s.io,"
 # One object for each reason, as the operator writes them.
 OBJECTS: list[Object] = [
     json.loads(line) for line in (RECORDED / "objects.jsonl").read_text().splitlines()

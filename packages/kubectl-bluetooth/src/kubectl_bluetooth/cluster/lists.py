@@ -23,14 +23,17 @@ _REFUSED_KIND = re.compile(r'(?:cannot list resource "|, Resource=)(\w+)"')
 
 
 class Kind(NamedTuple):
-    """A kind of object, such as "Deployment", and its name for kubectl: "deployments.apps"."""
+    """A kind of object, such as "Deployment", and its name for kubectl: "deployments.v1.apps".
+
+    Without the version, kubectl searches all API groups for the name, which costs CPU time.
+    """
 
     name: str
     resource: str
 
     @property
     def plural(self) -> str:
-        """The name of the resource without its API group."""
+        """The name of the resource without its version and API group."""
         return self.resource.partition(".")[0]
 
 

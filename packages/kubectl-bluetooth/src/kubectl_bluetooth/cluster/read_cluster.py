@@ -12,7 +12,6 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from functools import partial
 
-from ..model import objects
 from ..model.kinds.pods import Pod
 from ..model.objects import GROUP
 from ..model.ownership import RESERVATION_POLICY
@@ -26,23 +25,24 @@ CLAIMS, TEMPLATES, CLASSES, SLICES = (
 )
 OUR_SLICES = (SLICES, f"--field-selector=spec.driver={GROUP}")
 
-POD = Kind("Pod", "pods")
-NODE = Kind("Node", "nodes")
-CLAIM = Kind("ResourceClaim", CLAIMS)
-TEMPLATE = Kind("ResourceClaimTemplate", TEMPLATES)
-CLASS = Kind("DeviceClass", CLASSES)
-SLICE = Kind("ResourceSlice", SLICES)
-PERIPHERAL = Kind("Peripheral", objects.PERIPHERALS)
-DEPLOYMENT = Kind("Deployment", "deployments.apps")
-STATEFULSET = Kind("StatefulSet", "statefulsets.apps")
-DAEMONSET = Kind("DaemonSet", "daemonsets.apps")
+POD = Kind("Pod", "pods.v1.")
+NODE = Kind("Node", "nodes.v1.")
+CLAIM = Kind("ResourceClaim", "resourceclaims.v1.resource.k8s.io")
+TEMPLATE = Kind("ResourceClaimTemplate", "resourceclaimtemplates.v1.resource.k8s.io")
+CLASS = Kind("DeviceClass", "deviceclasses.v1.resource.k8s.io")
+SLICE = Kind("ResourceSlice", "resourceslices.v1.resource.k8s.io")
+PERIPHERAL = Kind("Peripheral", f"peripherals.v1alpha1.{GROUP}")
+DEPLOYMENT = Kind("Deployment", "deployments.v1.apps")
+STATEFULSET = Kind("StatefulSet", "statefulsets.v1.apps")
+DAEMONSET = Kind("DaemonSet", "daemonsets.v1.apps")
 _WITHOUT_NAMESPACE = (
     CLASS,
     SLICE,
     PERIPHERAL,
     NODE,
+    # The version of this kind differs between the releases of Kubernetes.
     Kind("DeviceTaintRule", "devicetaintrules.resource.k8s.io"),
-    Kind("PersistentVolume", "persistentvolumes"),
+    Kind("PersistentVolume", "persistentvolumes.v1."),
 )
 # kubectl lists the kinds in this order. The claims are read again after the pods, so that a pod is
 # never newer than its claim.
@@ -53,9 +53,9 @@ _IN_NAMESPACE = (
     DEPLOYMENT,
     STATEFULSET,
     DAEMONSET,
-    Kind("Event", "events"),
-    Kind("ResourceQuota", "resourcequotas"),
-    Kind("PersistentVolumeClaim", "persistentvolumeclaims"),
+    Kind("Event", "events.v1."),
+    Kind("ResourceQuota", "resourcequotas.v1."),
+    Kind("PersistentVolumeClaim", "persistentvolumeclaims.v1."),
 )
 _NEEDED = (POD, CLAIM, TEMPLATE, CLASS, SLICE, PERIPHERAL)
 

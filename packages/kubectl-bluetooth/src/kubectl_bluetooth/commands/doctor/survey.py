@@ -24,15 +24,18 @@ from ...model.diagnosis.annotation_mistakes import misplaced, mistakes
 from ...model.diagnosis.mount_collisions import reads_input_of_node
 from ...model.kinds.pods import Pod
 from ...model.kinds.workloads import WorkloadObject
-from ...model.objects import ADAPTERS
+from ...model.objects import GROUP
 from ...model.snapshot import Snapshot
 from ...model.workloads import CLAIM_ANNOTATION, OWN_CLAIM
 from .host_bus import asks_bus
 
-ADAPTER = Kind("Adapter", ADAPTERS)
-POLICY = Kind("ValidatingAdmissionPolicy", "validatingadmissionpolicies")
-POLICY_BINDING = Kind("ValidatingAdmissionPolicyBinding", "validatingadmissionpolicybindings")
-ROLE_BINDING = Kind("RoleBinding", "rolebindings")
+_ADMISSION = "v1.admissionregistration.k8s.io"
+ADAPTER = Kind("Adapter", f"adapters.v1alpha1.{GROUP}")
+POLICY = Kind("ValidatingAdmissionPolicy", f"validatingadmissionpolicies.{_ADMISSION}")
+POLICY_BINDING = Kind(
+    "ValidatingAdmissionPolicyBinding", f"validatingadmissionpolicybindings.{_ADMISSION}"
+)
+ROLE_BINDING = Kind("RoleBinding", "rolebindings.v1.rbac.authorization.k8s.io")
 _WORKLOADS = (DEPLOYMENT, STATEFULSET, DAEMONSET)
 # Kubernetes gives the first label to the pods of a Deployment, and the second to the pods of a
 # StatefulSet or a DaemonSet.

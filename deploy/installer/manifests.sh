@@ -42,7 +42,7 @@ kustomization() {
     ! has_mutating_policies || resources="$resources, deploy/reservations"
     if is_on web; then
         write_web_settings "$work/web"
-        case $(choice web.allow) in *restart* | *play*) folders="$folders deploy/components/web/programs," ;; esac
+        case $(choice web.allow) in *restart* | *play*) folders="$folders deploy/components/web-programs," ;; esac
         folders="$folders web"
     fi
     cat <<YAML

@@ -30,7 +30,7 @@ def component(kubectl: Callable[..., str], **settings: str) -> str:
     patch = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": settings}
     components = ["components/web"]
     if re.search("restart|play", settings.get("ALLOW", "")):
-        components.append("components/web/programs")
+        components.append("components/web-programs")
     content = {"components": components, "patches": [{"patch": json.dumps(patch)}]}
     with TemporaryDirectory() as folder:
         shutil.copytree(DEPLOY / "components", Path(folder, "components"))

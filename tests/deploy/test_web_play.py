@@ -73,9 +73,9 @@ def test_the_page_reads_the_facts_of_a_forecast_only_while_it_may_play(opened):
         assert "cannot create" in opened.page.call("POST", path + DRY_RUN, {}).error
     assert "cannot list" in opened.page.call("GET", "/api/v1/pods").error
     opened.kubectl("patch", "clusterrolebinding/bluetooth-web-programs", '-p={"subjects": null}')
-    assert "Add the component web/programs" in " ".join(opened.doctor())
+    assert "Add the component web-programs" in " ".join(opened.doctor())
     opened.install("play")
-    assert "Add the component web/programs" not in " ".join(opened.doctor())
+    assert "Add the component web-programs" not in " ".join(opened.doctor())
     opened.install("block")
     for path in FACTS:
         until(partial(opened.page.call, "GET", path), lambda error: "cannot list" in str(error))

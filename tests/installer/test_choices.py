@@ -176,7 +176,8 @@ def test_every_component_can_be_added_and_leaves_nothing_when_it_is_removed(node
     node.kubectl.apply(prometheus_crd("PodMonitor"), prometheus_crd("PrometheusRule"))
     node.write(KEYS)
     folders = {folder.name for folder in (ROOT / "deploy/components").iterdir()}
-    names = folders - {"images", "namespace", "microk8s", "claim-by-annotation"} | {"monitoring"}
+    implied = {"images", "namespace", "microk8s", "claim-by-annotation", "web-programs"}
+    names = folders - implied | {"monitoring"}
 
     node.succeed(f"./install --with {' --with '.join(names)}")
     assert plain < applied(node)

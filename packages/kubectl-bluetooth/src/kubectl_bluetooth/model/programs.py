@@ -259,11 +259,6 @@ def allocated_to(cluster: Snapshot, program: Program) -> list[Controller]:
     )
 
 
-def class_specs(cluster: Snapshot, devices: Object) -> list[Object]:
-    """Return the specs of the DeviceClasses that the `devices` field of a claim names."""
-    return [found.raw["spec"] for found in cluster.classes_of(Devices.parse(devices))]
-
-
 def has_discovery(cluster: Snapshot, devices: Devices, word: str) -> bool:
     """Return whether the parameter `discovery` of a claim or of its DeviceClasses lists a word."""
     of_classes = (block for found in cluster.classes_of(devices) for block in found.config)

@@ -33,8 +33,7 @@ def may_match(expression: str, attributes: Mapping[str, Any]) -> bool:
 
 def is_understood(expression: str, attributes: Mapping[str, Any]) -> bool:
     """Return whether this module can evaluate a CEL selector, given all attributes of a device."""
-    read = tuple(item for item in _read_by(expression, attributes) if item[1] is not None)
-    return isinstance(_result(expression, read), bool)
+    return isinstance(_result(expression, _read_by(expression, attributes)), bool)
 
 
 def _read_by(expression: str, attributes: Mapping[str, Any]) -> tuple[tuple[str, Any], ...]:

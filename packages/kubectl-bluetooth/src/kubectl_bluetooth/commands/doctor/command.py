@@ -24,7 +24,14 @@ from ...problem import OK, UNFINISHED
 from ...terminal import Terminal
 from ...terminal.output import write
 from . import devices, host_bus
-from .cluster import checks, kubernetes, of_api_server, run_check, who_may_read_keys
+from .cluster import (
+    checks,
+    feature_gates,
+    installed_kinds,
+    kubernetes,
+    run_check,
+    who_may_read_keys,
+)
 from .keys_in_other_namespaces import find_keys_elsewhere
 from .nodes import on_node
 from .page import findings as of_the_page
@@ -49,7 +56,7 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str, *, shows_all: bool
     with ThreadPoolExecutor() as pool:
         operators = pool.submit(read_cluster.running_operators, kubectl)
         rights = pool.submit(who_may_read_keys, kubectl)
-        of_server = pool.submit(lambda: list(of_api_server(kubectl)))
+        gates = pool.submit(feature_gates, kubectl)
         found = survey(kubectl)
         pods = operators.result()
         of_nodes = pool.map(partial(on_node, kubectl), pods or ())
@@ -58,7 +65,7 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str, *, shows_all: bool
         left, about_keys = find_keys_elsewhere(kubectl, found)
     if about_release := too_old(pods or ()):
         findings.append(Finding("warning", about_release))
-    findings += [rights.result(), *of_server.result()]
+    findings += [rights.result(), *gates.result(), *installed_kinds(kubectl, found)]
     served = None if pods is None else {pod.spec.node_name for pod in pods}
     for check in checks(served, left, lacks_rbac=rights.result().status == "problem"):
         findings += run_check(found, check)

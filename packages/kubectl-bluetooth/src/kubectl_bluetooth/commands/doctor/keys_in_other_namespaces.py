@@ -51,7 +51,7 @@ def elsewhere(kubectl: Kubectl, daemonsets: Sequence[Object]) -> dict[str, list[
         if metadata.name == "bluetooth-operator"
         if metadata.labels.get("app.kubernetes.io/part-of") == GROUP
     }
-    listed = kubectl.run("get", "secrets", "--all-namespaces", stored_keys.OF_OUR_TYPE, _PLACES)
+    listed = kubectl.run("get", "secrets.v1.", "--all-namespaces", stored_keys.OF_OUR_TYPE, _PLACES)
     bonds = [(place, name) for place, name in _pairs(listed) if stored_keys.role(name) == "bond"]
     used = {name for place, name in bonds if place in own}
     found: dict[str, list[str]] = {}

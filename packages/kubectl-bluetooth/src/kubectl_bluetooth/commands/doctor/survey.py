@@ -31,6 +31,7 @@ from .host_bus import asks_bus
 
 _ADMISSION = "v1.admissionregistration.k8s.io"
 ADAPTER = Kind("Adapter", f"adapters.v1alpha1.{GROUP}")
+PAIRING_REQUEST = Kind("PairingRequest", f"pairingrequests.v1alpha1.{GROUP}")
 POLICY = Kind("ValidatingAdmissionPolicy", f"validatingadmissionpolicies.{_ADMISSION}")
 POLICY_BINDING = Kind(
     "ValidatingAdmissionPolicyBinding", f"validatingadmissionpolicybindings.{_ADMISSION}"
@@ -45,7 +46,7 @@ _NOT_ENDED = "status.phase!=Succeeded,status.phase!=Failed"
 
 def survey(kubectl: Kubectl) -> Lists:
     """List the overview of `read_cluster`, the installation, the workloads and the other pods."""
-    more = (ADAPTER, POLICY, POLICY_BINDING, ROLE_BINDING, STATEFULSET, DAEMONSET)
+    more = (ADAPTER, PAIRING_REQUEST, POLICY, POLICY_BINDING, ROLE_BINDING, STATEFULSET, DAEMONSET)
     found = read_overview(kubectl, *more)
     found |= list_as_stored(kubectl, DEPLOYMENT, "/apis/apps/v1/deployments")
     query = {"fieldSelector": _NOT_ENDED}

@@ -15,8 +15,9 @@ from typing import Any
 
 from kubectl_bluetooth.model.claims.selection import DEVICE_CLASS, Selection
 from kubectl_bluetooth.model.claims.template import template
+from kubectl_bluetooth.model.kinds.claims import Claim
 from kubectl_bluetooth.model.objects import GROUP, Peripheral, address_of
-from kubectl_bluetooth.model.snapshot import Snapshot, key_of, results
+from kubectl_bluetooth.model.snapshot import Snapshot
 from kubectl_bluetooth.model.workloads import Workload
 
 from harness.cluster import standin
@@ -294,14 +295,12 @@ class Household:
                 self._api.create(f"{_DRA}/resourceslices", found)
 
     def _publish_peripherals(self) -> None:
-        claims = self._items(f"{self._own_dra}/resourceclaims")
+        claims = [*map(Claim.parse, self._items(f"{self._own_dra}/resourceclaims"))]
         for name, pad in self.pads.items():
             own = [
-                claim
-                for claim in claims
-                if any(result["device"] == name for result in results(claim))
+                claim for claim in claims if any(result.device == name for result in claim.results)
             ]
-            users = (user for claim in own for user in claim["status"].get("reservedFor", ()))
+            users = (user for claim in own for user in claim.reserved_for)
             status = {
                 "node": pad.node,
                 "inputs": [_input_class(pad)],
@@ -310,8 +309,8 @@ class Household:
                     _condition("Ready", not pad.fault, pad.fault or "Ready"),
                     _condition("Connected", pad.is_on, "Connected" if pad.is_on else "Asleep"),
                 ],
-                "claims": [*map(key_of, own)],
-                "pods": [f"{self.name}/{user['name']}" for user in users],
+                "claims": [claim.key for claim in own],
+                "pods": [f"{self.name}/{user.name}" for user in users],
             }
             path = f"{_PERIPHERALS}/{name}"
             assert self._api.patch(f"{path}/status", {"status": status}).error is None

@@ -9,7 +9,7 @@ from kubectl_bluetooth import __main__
 from kubectl_bluetooth.commands.use import command, hidraw_option
 from kubectl_bluetooth.model.claims.printed_claim import for_device, with_parameters
 from kubectl_bluetooth.model.claims.selection import Selection
-from kubectl_bluetooth.model.snapshot import Snapshot, devices_of
+from kubectl_bluetooth.model.snapshot import Snapshot
 from kubectl_bluetooth.problem import USAGE, Problem
 
 from .conftest import RecordedKubectl
@@ -26,7 +26,8 @@ def with_hidraw(named=(), hidraw=True, **requirements):
 
 
 def blocks(manifest):
-    config = devices_of(manifest)["config"]
+    spec = manifest["spec"].get("spec", manifest["spec"])
+    config = spec["devices"]["config"]
     return {block["requests"][0]: block["opaque"]["parameters"] for block in config}
 
 

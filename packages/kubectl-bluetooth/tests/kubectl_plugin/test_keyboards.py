@@ -6,7 +6,7 @@ from dataclasses import replace
 from functools import partial
 
 import pytest
-from kubectl_bluetooth.cluster import page_rights, read_cluster, rollout
+from kubectl_bluetooth.cluster import page_rights, read_cluster, refresh, rollout
 from kubectl_bluetooth.commands import listing, switch
 from kubectl_bluetooth.commands.doctor import devices, workloads
 from kubectl_bluetooth.commands.pair import next_step
@@ -84,6 +84,7 @@ def run(monkeypatch, capsys):
             return True
 
         monkeypatch.setattr(read_cluster, "read", house.read)
+        monkeypatch.setattr(refresh, "of_workloads", house.read)
         monkeypatch.setattr(rollout, "follow", follow)
         monkeypatch.setattr(rollout, "INTERVAL", 0)
         monkeypatch.setattr(page_rights, "steps_to_grant", lambda *_: [])

@@ -10,7 +10,6 @@ from kubectl_bluetooth.model.kinds.claims import Devices
 from kubectl_bluetooth.model.kinds.pods import PodSpec
 from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
 from kubectl_bluetooth.model.programs import Program
-from kubectl_bluetooth.model.snapshot import devices_of
 from kubectl_bluetooth.model.variables import SDL
 
 from .conftest import RecordedKubectl, refused
@@ -39,7 +38,7 @@ def test_a_value_from_a_config_map_belongs_to_the_user(answer, is_set):
 
 OWN_CLAIM = {"requests": [{"name": "a", "exactly": {"deviceClassName": "bluetooth-input"}}]}
 GAMEPADS, WITH_HIDRAW, REMOTE = (
-    devices_of(template(GAME, Selection(**wish)))
+    template(GAME, Selection(**wish))["spec"]["spec"]["devices"]
     for wish in ({}, {"hidraw": True}, {"preset": "kiosk"})
 )
 MARKED = {"annotations": {SDL.annotation: "game"}}

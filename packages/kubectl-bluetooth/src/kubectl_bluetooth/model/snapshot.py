@@ -1,15 +1,14 @@
 """A read-only view of a cluster's pods, claims and Bluetooth controllers at one point in time.
 
 Throughout this package, a "controller" is a Bluetooth device such as a gamepad, not a Kubernetes
-controller. A "template" is a ResourceClaimTemplate. An "option" is one alternative of a request in
-a claim: the request's field `exactly`, or one entry of its `firstAvailable`.
+controller. A "template" is a ResourceClaimTemplate.
 """
 
 from __future__ import annotations
 
 import time
 from collections import defaultdict
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, wraps
 from typing import Any, Concatenate, ParamSpec, TypeVar
@@ -440,12 +439,12 @@ class Snapshot:
     def is_ours(self, devices: Devices) -> bool:
         """Return whether a claim requests a device of this driver.
 
-        It does if the name of the driver occurs in a selector, in the parameters or in a toleration
-        of the claim or of one of its DeviceClasses.
+        It does if the name of the driver occurs in the name of a DeviceClass, or in a selector, a
+        block of parameters or a toleration of the claim or its DeviceClasses.
         """
         texts = [block.driver for block in devices.config]
         for option in devices.options:
-            texts += option.selectors
+            texts += (option.device_class, *option.selectors)
             texts += (toleration.key for toleration in option.tolerations)
         for device_class in self.classes_of(devices):
             texts += device_class.selectors
@@ -456,55 +455,6 @@ class Snapshot:
 def _is_for_sleep(taint: Taint) -> bool:
     """Return whether the operator removes a taint as soon as the controller connects."""
     return taint.key == f"{GROUP}/disconnected" or taint.value == "toleration-expired"
-
-
-def key_of(item: Object) -> str:
-    """Return namespace/name, or the name of an object without a namespace."""
-    return "/".join(filter(None, (item["metadata"].get("namespace"), item["metadata"]["name"])))
-
-
-def annotations_of(item: Object) -> dict[str, str]:
-    """Return the annotations of a Kubernetes object or of a pod template."""
-    return dict(item.get("metadata", {}).get("annotations", {}))
-
-
-def results(claim: Object) -> list[Object]:
-    """Return the entries of a claim's allocation result that are devices of this driver."""
-    found = claim.get("status", {}).get("allocation", {}).get("devices", {}).get("results", ())
-    return [result for result in found if result["driver"] == GROUP]
-
-
-def devices_of(item: Object) -> Object:
-    """Return the `devices` field from the spec of a ResourceClaim or a ResourceClaimTemplate."""
-    return dict(item["spec"].get("spec", item["spec"]).get("devices") or {})
-
-
-def requests(devices: Object) -> list[Object]:
-    """Return the device requests that the `devices` field of a claim lists."""
-    return list(devices.get("requests") or ())
-
-
-def options(request: Object) -> list[Object]:
-    """Return the alternatives of a device request: its `exactly`, or its `firstAvailable` list."""
-    return [request["exactly"]] if "exactly" in request else request.get("firstAvailable", [])
-
-
-def claims_of(pod: Object) -> Iterator[tuple[Object, str]]:
-    """Yield each entry of a pod's resourceClaims, together with the namespace/name of its claim.
-
-    The namespace/name is empty while the claim has not been generated from its template yet.
-    """
-    statuses = pod.get("status", {}).get("resourceClaimStatuses", ())
-    generated = {status["name"]: status.get("resourceClaimName") for status in statuses}
-    for entry in pod["spec"].get("resourceClaims", ()):
-        name = entry.get("resourceClaimName") or generated.get(entry["name"])
-        yield entry, f"{pod['metadata']['namespace']}/{name}" if name else ""
-
-
-def is_live(pod: Object) -> bool:
-    """Return whether a pod runs or is about to run: it has not ended and is not being deleted."""
-    phase = pod.get("status", {}).get("phase")
-    return "deletionTimestamp" not in pod["metadata"] and phase not in ("Succeeded", "Failed")
 
 
 def as_attribute(name: str) -> str:

@@ -1,6 +1,6 @@
 """Identifies a workload, derives its name from a pod's name, and words the commands about it.
 
-This module also defines the label, the annotation and the claim name that `kubectl bluetooth use`
+This module also defines the label, the annotations and the claim name that `kubectl bluetooth use`
 sets, and the service account and the admission policies with which the web page changes workloads.
 """
 
@@ -45,35 +45,6 @@ class Workload(NamedTuple):
     namespace: str
     kind: str
     name: str
-
-    @classmethod
-    def of(cls, item: dict[str, Any]) -> Workload:
-        """Return the workload that owns a pod, or the identity of any other object as a Workload.
-
-        The pod of a Deployment belongs to the Deployment, not to its ReplicaSet. A pod without an
-        owner is its own workload.
-        """
-        metadata = item["metadata"]
-        owners = metadata.get("ownerReferences", ()) if item["kind"] == "Pod" else ()
-        owner = next(
-            (reference for reference in owners if reference.get("controller")), {**metadata, **item}
-        )
-        kind = owner["kind"].lower()
-        name = owner["name"]
-        if kind == "replicaset" and (digest := metadata.get("labels", {}).get("pod-template-hash")):
-            kind = "deployment"
-            name = name.removesuffix(f"-{digest}")
-        return cls(metadata["namespace"], kind, name)
-
-    @classmethod
-    def of_template(cls, template: dict[str, Any]) -> Workload:
-        """Return the workload for which `kubectl bluetooth use` has created a claim template.
-
-        The name of the template is the name of the workload, followed by a hash.
-        """
-        metadata = template["metadata"]
-        kind = metadata["labels"][LABEL].partition(".")[0]
-        return cls(metadata["namespace"], kind, metadata["name"].rpartition("-")[0])
 
     def __str__(self) -> str:
         return f"{self.kind} {self.namespace}/{self.name}"
@@ -151,18 +122,3 @@ def workload_of(pod: str) -> str:
     suffix is returned unchanged.
     """
     return _GENERATED.sub("", pod)
-
-
-def template_of(workload: dict[str, Any]) -> str:
-    """Return the name of the ResourceClaimTemplate that gives a workload's pods their controllers.
-
-    The name is read from the annotation or the claim that `kubectl bluetooth use` adds to the pods.
-    The result is empty if there is neither.
-    """
-    pod = workload["spec"]["template"]
-    claims = {
-        entry["name"]: entry.get("resourceClaimTemplateName")
-        for entry in pod["spec"].get("resourceClaims", ())
-    }
-    named = pod.get("metadata", {}).get("annotations", {}).get(CLAIM_ANNOTATION)
-    return str(named or claims.get(OWN_CLAIM) or "")

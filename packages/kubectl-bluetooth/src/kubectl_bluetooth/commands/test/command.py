@@ -19,11 +19,11 @@ from ...cluster.read_cluster import OUR_SLICES
 from ...model.claims.hidraw_parameters import HIDRAW, WHICH_DEVICES
 from ...model.claims.single_claim import NO_INPUT
 from ...model.forecast.safety import refusal_to_scale
+from ...model.kinds.pods import Pod
 from ...model.objects import GROUP, PERIPHERALS, Peripheral
 from ...model.ownership import about_node_keyboard
 from ...model.snapshot import Snapshot
 from ...model.text import readable
-from ...model.workloads import Workload
 from ...problem import OK, UNFINISHED, Problem
 from ...terminal import Terminal
 from . import pod
@@ -160,7 +160,7 @@ def _how_to_stop(kubectl: Kubectl, device: Peripheral) -> Iterator[str]:
     for namespace, _, name in (user.partition("/") for user in device.pods[:1]):
         place = kubectl.without_namespace().with_namespace(namespace)
         with suppress(KubectlError):  # the user may not see that namespace
-            workload = Workload.of(place.get("pod", name))
+            workload = Pod.parse(place.get("pod", name)).workload
             if workload.use:
                 stored = place.get(workload.kind, workload.name)
                 replicas = stored["spec"]["replicas"]

@@ -179,7 +179,7 @@ def removal(spec: PodSpec, removed: Sequence[Collision]) -> Object:
             if collision.container == name
         ]
         changes.append({"name": name, "volumeMounts": mounts})
-    patch = in_their_lists(spec.raw, changes)
+    patch = in_their_lists(spec, changes)
     if volumes := unused_volumes(spec, removed):
         patch["volumes"] = [{"name": volume.name, "$patch": "delete"} for volume in volumes]
     return patch

@@ -127,7 +127,7 @@ def _with_patch(program: Program, advice: str, change: Object, **more: Object) -
     members of the patch for the workload.
     """
     source = source_of(program.item) if program.item is not None else ""
-    lists = in_their_lists(program.model_pod.spec.raw, [change])
+    lists = in_their_lists(program.model_pod.spec, [change])
     command = program.workload.patch_command({"spec": lists}, **more)
     if source or not command:
         return Finding("warning", f"{advice} in {source or 'its manifest'}.")

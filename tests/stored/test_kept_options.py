@@ -17,6 +17,7 @@ WORKLOAD = CASES["use-hidraw"].workload
 FIRST = "--players 2 --container program"
 SETTINGS = [
     "--class unreserved",
+    "--class unreserved --js0",
     "--js0",
     "--hidraw",
     "--end-after 10m",

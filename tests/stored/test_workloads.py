@@ -128,3 +128,12 @@ def test_the_operator_accepts_the_parameters_of_the_template(objects):
     assert blocks
     for block in blocks:
         assert "udev" in decode(Parameters, block["opaque"]["parameters"]).discovery
+
+
+def test_the_answer_about_the_container_is_stored_like_the_option():
+    case = CASES["use-hidraw"]
+    terminal = mock.Mock(interactive=True)
+    terminal.ask.return_value = "program"
+    answered = run_use([case.workload], replace(case.options, container=""), terminal)
+    terminal.ask.assert_called_once()
+    assert answered == run_use([case.workload], case.options)

@@ -7,16 +7,18 @@ import re
 from typing import Any
 
 import pytest
+import yaml
 from kubectl_bluetooth import problem
 from kubectl_bluetooth.cluster.kubectl import Event, KubectlError, Object
 from kubectl_bluetooth.commands.pair.command import Options, pair
 from kubectl_bluetooth.commands.pair.dialog import Dialog
 from kubectl_bluetooth.commands.pair.view import PairingView
-from kubectl_bluetooth.model.objects import Request, SeenDevice
+from kubectl_bluetooth.model.objects import Peripheral, Request, SeenDevice
 from kubectl_bluetooth.terminal import Terminal
 from rich.console import Console
 
 from .conftest import RecordedKubectl, objects, refused
+from .household import template_with
 
 REQUESTS, PERIPHERALS = objects("PairingRequest"), objects("Peripheral")
 READY = PERIPHERALS["Ready Bonded Stored MirrorsReady Connected"]
@@ -74,6 +76,10 @@ def test_a_paired_device_ends_with_a_claim_on_stdout(
     output = capsys.readouterr().out
     assert "\napiVersion: resource.k8s.io/v1\nkind: ResourceClaim\n" in output
     assert f'address == "{PAD}"' in output
+    *_, printed = yaml.safe_load_all(output)
+    (block,) = printed["spec"]["devices"]["config"]
+    (of_use,) = template_with(Peripheral.parse(READY)).devices.config
+    assert block["opaque"]["parameters"] == of_use.parameters
     assert not [call for call in cluster.calls if call.startswith("delete")]
 
 

@@ -6,6 +6,8 @@ import pytest
 from kubectl_bluetooth.cluster import read_cluster
 from kubectl_bluetooth.cluster.kubectl import Kubectl, KubectlError, _read_errors
 from kubectl_bluetooth.commands.doctor.survey import read_workloads, survey
+from kubectl_bluetooth.commands.use import command
+from kubectl_bluetooth.model.workloads import Workload
 
 GROUP = "bluetooth.liken.sh"
 
@@ -164,3 +166,9 @@ def test_a_warning_about_the_version_of_taint_rules_is_not_printed(capsys):
     old = "Warning: resource.k8s.io/v1alpha3 DeviceTaintRule is deprecated in v1.36+\n"
     _read_errors([old, "Warning: other\n"], [])
     assert capsys.readouterr().err == "Warning: other\n"
+
+
+def test_use_sees_the_operator_although_its_namespace_has_no_claim():
+    server = Server(thing("Pod", "bluetooth-system/operator"))
+    found = command._read(server, Workload("games", "deployment", "game"), may_fail=False)
+    assert list(found.pods) == ["bluetooth-system/operator"]

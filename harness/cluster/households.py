@@ -185,11 +185,17 @@ class Household:
         generated = {
             claim["metadata"]["name"] for claim in claims if "ownerReferences" in claim["metadata"]
         }
-        return all(
-            quota["status"].get("used", {}).get(_CLAIM_COUNT) == str(len(claims))
-            and generated == of_pods
-            for quota in self._items(f"{self._own_core}/resourcequotas")
-        )
+        path = f"{self._own_core}/resourcequotas"
+        for quota in self._items(path):
+            if generated != of_pods:
+                return False
+            if quota["status"].get("used", {}).get(_CLAIM_COUNT) != str(len(claims)):
+                # If one claim is created while another is deleted, the number can stay wrong for
+                # five minutes. Kubernetes counts again at once after a change of a limit.
+                limit = str(int(quota["spec"]["hard"][_CLAIM_COUNT]) + 1)
+                self._api.patch(f"{path}/pads", {"spec": {"hard": {_CLAIM_COUNT: limit}}})
+                return False
+        return True
 
     def _read(self) -> Snapshot:
         def listed(path: str, kind: str) -> list[Object]:

@@ -245,7 +245,7 @@ def test_switch_ends_no_program_for_a_game_that_a_taint_keeps_away(room):
 def test_switch_ends_no_program_for_a_game_whose_volume_is_on_another_node(room):
     size = {"storage": "1Gi"}
     common = {"accessModes": ["ReadWriteOnce"], "storageClassName": ""}
-    term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["attic"]}]}
+    term = {"matchExpressions": [{"key": "room", "operator": "In", "values": ["cellar"]}]}
     volume = {
         "local": {"path": "/srv"},
         "nodeAffinity": {"required": {"nodeSelectorTerms": [term]}},

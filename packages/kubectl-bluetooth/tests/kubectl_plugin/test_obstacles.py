@@ -107,6 +107,22 @@ def test_a_volume(game, claim, node, pattern):
     assert re.search(pattern, answer(objects))
 
 
+def test_a_term_about_the_name_of_a_node_counts_for_a_pod_but_not_for_a_volume():
+    field = {"key": "metadata.name", "operator": "In", "values": ["attic"]}
+    required = {"nodeSelectorTerms": [{"matchFields": [field]}]}
+    own = {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": required}}
+    assert "nodeAffinity" in answer(Objects("red", den(), game=stopped(pod={"affinity": own})))
+
+    objects = Objects("red", den(), game=stopped(**SAVES))
+    claim = {"metadata": {"name": "saves", "namespace": "games"}, "spec": {"volumeName": "disk"}}
+    volume = {"metadata": {"name": "disk"}, "spec": {"nodeAffinity": {"required": required}}}
+    objects.others += (
+        claim | {"kind": "PersistentVolumeClaim"},
+        volume | {"kind": "PersistentVolume"},
+    )
+    assert answer(objects) == "stops"
+
+
 def limited(pads, resource, used, hard, spec=None, namespace="games", **apps):
     objects = Objects(pads, **apps)
     status = {"hard": {resource: hard}, "used": {resource: used}}

@@ -106,7 +106,7 @@ def _obstacles(cluster: Snapshot, program: Program, pod: Pod, name: str) -> Iter
     for claim in _volume_claims(program, pod):
         bound = cluster.volume_claims.get(f"{pod.namespace}/{claim}")
         volume = cluster.volumes.get(bound.volume) if bound is not None else None
-        if volume is not None and not _is_selected(node, volume.node_affinity):
+        if volume is not None and not _is_selected(node, volume.node_affinity, by_labels=True):
             cause = (
                 f"its volume {claim} is on another node. Move the volume, or pair a controller with"
                 " that node."
@@ -152,13 +152,17 @@ def _volume_claims(program: Program, pod: Pod) -> list[str]:
     return list(filter(None, claims.values()))
 
 
-def _is_selected(node: Node, terms: Sequence[NodeTerm]) -> bool:
-    """Return whether a node meets one term of a required node affinity, if there are any terms."""
+def _is_selected(node: Node, terms: Sequence[NodeTerm], *, by_labels: bool = False) -> bool:
+    """Return whether a node meets one term of a required node affinity, if there are any terms.
+
+    `by_labels` ignores `matchFields`, as the scheduler does for a volume (CheckNodeAffinity in
+    k8s.io/component-helpers, storage/volume/helpers.go).
+    """
 
     def meets(term: NodeTerm) -> bool:
         by_label = (_holds(wanted, node.labels.get(wanted.key)) for wanted in term.labels)
         by_name = (_holds(wanted, node.name) for wanted in term.fields)
-        return any(term) and all(by_label) and all(by_name)
+        return any(term) and all(by_label) and (by_labels or all(by_name))
 
     return not terms or any(map(meets, terms))
 

@@ -285,7 +285,7 @@ async def kubelet(system):
 def game(system, api, kubectl, kubelet):
     """A Deployment that waits for a pad. Its pods run with the real scheduler."""
     guards = [
-        it for (_, name), it in from_the_chart(False).items() if name.startswith("web-restarts")
+        it for (_, name), it in from_the_chart("https").items() if name.startswith("web-restarts")
     ]
     kubectl.apply(*guards)
     client, own = ApiClient(api), ("-n", system.namespace)

@@ -11,7 +11,6 @@ from typing import NamedTuple, Self
 from ..objects import GROUP, Object
 from ..workloads import LABEL, Workload
 from .metadata import Metadata, Resource, at
-from .scaffold import Scaffold
 from .taints import Toleration
 
 
@@ -62,7 +61,7 @@ class Config(NamedTuple):
 
 
 @dataclass(frozen=True)
-class RequestOption(Scaffold):
+class RequestOption:
     """One alternative of a request for devices."""
 
     device_class: str
@@ -73,7 +72,6 @@ class RequestOption(Scaffold):
     tolerations: tuple[Toleration, ...]
     has_admin_access: bool
     asks_for_capacity: bool
-    raw: Object = field(repr=False, compare=False)
 
     @classmethod
     def parse(cls, option: Object) -> Self:
@@ -85,34 +83,31 @@ class RequestOption(Scaffold):
             tolerations=tuple(map(Toleration.parse, at(option, "tolerations"))),
             has_admin_access=bool(option.get("adminAccess")),
             asks_for_capacity=bool(option.get("capacity")),
-            raw=option,
         )
 
 
 @dataclass(frozen=True)
-class DeviceRequest(Scaffold):
+class DeviceRequest:
     """One request of a claim."""
 
     name: str
     # The alternatives, in the order in which the scheduler tries them.
     options: tuple[RequestOption, ...]
-    raw: Object = field(repr=False, compare=False)
 
     @classmethod
     def parse(cls, request: Object) -> Self:
         """Parse one entry of `requests`."""
         options = [request["exactly"]] if "exactly" in request else at(request, "firstAvailable")
-        return cls(request.get("name", ""), tuple(map(RequestOption.parse, options)), request)
+        return cls(request.get("name", ""), tuple(map(RequestOption.parse, options)))
 
 
 @dataclass(frozen=True)
-class Devices(Scaffold):
+class Devices:
     """The field `devices` in the spec of a claim, which says what the claim asks for."""
 
     requests: tuple[DeviceRequest, ...] = ()
     config: tuple[Config, ...] = ()
     has_constraints: bool = False
-    raw: Object = field(default_factory=dict, repr=False, compare=False)
 
     @classmethod
     def parse(cls, devices: Object) -> Self:
@@ -121,7 +116,6 @@ class Devices(Scaffold):
             requests=tuple(map(DeviceRequest.parse, at(devices, "requests"))),
             config=tuple(map(Config.parse, at(devices, "config"))),
             has_constraints=bool(devices.get("constraints")),
-            raw=devices,
         )
 
     @property
@@ -158,7 +152,7 @@ class Consumer(NamedTuple):
 
 
 @dataclass(frozen=True)
-class Claim(Resource, Scaffold):
+class Claim(Resource):
     """A ResourceClaim."""
 
     metadata: Metadata
@@ -170,7 +164,6 @@ class Claim(Resource, Scaffold):
     # The parameters in the allocation, which include the parameters of the DeviceClasses.
     allocated_config: tuple[Config, ...]
     reserved_for: tuple[Consumer, ...]
-    raw: Object = field(repr=False, compare=False)
 
     @classmethod
     def parse(cls, item: Object) -> Self:
@@ -188,12 +181,11 @@ class Claim(Resource, Scaffold):
                 Consumer(user["name"], user.get("resource") == "pods")
                 for user in at(status, "reservedFor")
             ),
-            raw=item,
         )
 
 
 @dataclass(frozen=True)
-class Template(Resource, Scaffold):
+class Template(Resource):
     """A ResourceClaimTemplate."""
 
     metadata: Metadata
@@ -216,7 +208,7 @@ class Template(Resource, Scaffold):
 
 
 @dataclass(frozen=True)
-class DeviceClass(Resource, Scaffold):
+class DeviceClass(Resource):
     """A DeviceClass."""
 
     metadata: Metadata
@@ -225,14 +217,13 @@ class DeviceClass(Resource, Scaffold):
     config: tuple[Config, ...]
     # The name by which `resources.limits` can request a device of the class, or empty.
     extended_resource: str
-    raw: Object = field(repr=False, compare=False)
 
     @classmethod
     def parse(cls, item: Object) -> Self:
         """Parse a DeviceClass."""
         config = tuple(map(Config.parse, at(item, "spec", "config")))
         resource = at(item, "spec").get("extendedResourceName", "")
-        return cls(Metadata.parse(item), _selectors(at(item, "spec")), config, resource, item)
+        return cls(Metadata.parse(item), _selectors(at(item, "spec")), config, resource)
 
     @property
     def is_ours(self) -> bool:

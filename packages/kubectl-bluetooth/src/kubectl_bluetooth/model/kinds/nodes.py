@@ -2,29 +2,27 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import NamedTuple, Self
 
 from ..objects import Object
 from .metadata import Metadata, Resource, at
-from .scaffold import Scaffold
 from .taints import Taint
 
 
 @dataclass(frozen=True)
-class Node(Resource, Scaffold):
+class Node(Resource):
     """A Node."""
 
     metadata: Metadata
     taints: tuple[Taint, ...]
     is_cordoned: bool
-    raw: Object = field(repr=False, compare=False)
 
     @classmethod
     def parse(cls, item: Object) -> Self:
         """Parse a Node."""
         taints = tuple(map(Taint.parse, at(item, "spec", "taints")))
-        return cls(Metadata.parse(item), taints, bool(at(item, "spec", "unschedulable")), item)
+        return cls(Metadata.parse(item), taints, bool(at(item, "spec", "unschedulable")))
 
 
 class Requirement(NamedTuple):

@@ -10,7 +10,6 @@ from ..objects import Condition, Object
 from ..workloads import Workload
 from .metadata import Metadata, Resource, at
 from .nodes import NodeTerm
-from .scaffold import Scaffold
 from .taints import Toleration
 
 
@@ -60,7 +59,7 @@ class Volume(NamedTuple):
 
 
 @dataclass(frozen=True)
-class Container(Scaffold):
+class Container:
     """A container or an init container of a pod."""
 
     name: str
@@ -110,7 +109,7 @@ class Container(Scaffold):
 
 
 @dataclass(frozen=True)
-class ClaimEntry(Scaffold):
+class ClaimEntry:
     """One entry of a pod's `resourceClaims`. It names either a claim or a template."""
 
     name: str
@@ -126,7 +125,7 @@ class ClaimEntry(Scaffold):
 
 
 @dataclass(frozen=True)
-class PodSpec(Scaffold):
+class PodSpec:
     """The spec of a pod or of a pod template."""
 
     containers: tuple[Container, ...]
@@ -221,7 +220,7 @@ class ContainerStatus(NamedTuple):
 
 
 @dataclass(frozen=True)
-class Pod(Resource, Scaffold):
+class Pod(Resource):
     """A Pod, or the pod template of a workload, which has no name and no status."""
 
     metadata: Metadata

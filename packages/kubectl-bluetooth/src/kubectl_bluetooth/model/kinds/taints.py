@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import NamedTuple, Self
 
 from ..objects import Object
-from .scaffold import Scaffold
 
 
 @dataclass(frozen=True)
-class Taint(Scaffold):
+class Taint:
     """A taint of a node or of a device."""
 
     key: str
@@ -18,13 +17,11 @@ class Taint(Scaffold):
     effect: str
     # The name of the DeviceTaintRule that adds the taint. Empty for any other taint.
     rule: str
-    raw: Object = field(repr=False, compare=False)
 
     @classmethod
     def parse(cls, taint: Object, rule: str = "") -> Self:
         """Parse one entry of `taints`, or the taint of the DeviceTaintRule with the name `rule`."""
-        raw = {**taint, "rule": rule} if rule else taint
-        return cls(taint.get("key", ""), taint.get("value", ""), taint.get("effect", ""), rule, raw)
+        return cls(taint.get("key", ""), taint.get("value", ""), taint.get("effect", ""), rule)
 
 
 class Toleration(NamedTuple):

@@ -10,7 +10,6 @@ from ..objects import Condition, Object
 from ..workloads import CLAIM_ANNOTATION, OWN_CLAIM, Workload
 from .metadata import Metadata, Resource, at
 from .pods import Pod
-from .scaffold import Scaffold
 
 
 class FieldManager(NamedTuple):
@@ -77,7 +76,7 @@ class WorkloadStatus(NamedTuple):
 
 
 @dataclass(frozen=True)
-class WorkloadObject(Resource, Scaffold):
+class WorkloadObject(Resource):
     """A Deployment, a StatefulSet or a DaemonSet. A `Workload` only identifies such an object."""
 
     metadata: Metadata

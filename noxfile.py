@@ -478,7 +478,6 @@ def bench(session: nox.Session) -> None:
         ("draplugin", "prepare"),
         ("draplugin", "idle"),
         ("kubectl-bluetooth", "commands"),
-        ("kubectl-bluetooth", "listing"),
         ("operator", "load"),
         ("operator", "passes"),
         ("operator", "prepare"),

@@ -12,7 +12,14 @@ from dataclasses import dataclass, replace
 
 from kubectl_bluetooth.model.forecast.forecast import Forecast, forecast
 from kubectl_bluetooth.model.forecast.matching import wants
-from kubectl_bluetooth.model.forecast.turn import Restart, Turn, refusal, to_play, to_restart
+from kubectl_bluetooth.model.forecast.turn import (
+    Restart,
+    Turn,
+    refusal,
+    restart_command,
+    to_play,
+    to_restart,
+)
 from kubectl_bluetooth.model.objects import is_address
 from kubectl_bluetooth.model.snapshot import Snapshot
 from kubectl_bluetooth.model.workloads import Workload
@@ -80,8 +87,9 @@ class Offer:
     @property
     def command(self) -> str:
         """The command with which an administrator does the same."""
-        workload = self.program.workload
-        return workload.switch if self.turn.outcome.rivals else workload.restart
+        if self.turn.outcome.rivals:
+            return self.program.workload.switch
+        return restart_command(self.program.known)
 
     @property
     def _starts(self) -> bool:

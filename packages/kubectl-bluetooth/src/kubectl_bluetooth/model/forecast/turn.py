@@ -350,15 +350,19 @@ def notes_on_tools(cluster: Snapshot, scaled: Sequence[Workload]) -> Iterator[st
         )
 
 
+def restart_command(program: Program) -> str:
+    """Return the command line that restarts a workload, in a way that its GitOps tool accepts."""
+    options = options_to_last(program.item) if program.item is not None else []
+    return " ".join((program.workload.restart, *options))
+
+
 def advice(cluster: Snapshot, found: Forecast, *, is_for_sleep: bool = False) -> str:
     """Return the command that restarts a workload without losing a controller; empty if none does.
 
     `is_for_sleep` says that the user cannot play with the controllers that are on.
     """
     workload = found.program.workload
-    restart = workload.restart
-    if found.program.item is not None:
-        restart = " ".join((restart, *options_to_last(found.program.item)))
+    restart = restart_command(found.program)
     if not cluster.can_stop(workload):
         return restart
     turn = to_restart(cluster, found)

@@ -50,3 +50,9 @@ async def stream(
     finally:
         streams[:] = [other for other in streams if other is not own]
     return response
+
+
+async def end_streams(app: web.Application) -> None:
+    """Let all streams end. aiohttp does not cancel a handler whose browser has disconnected."""
+    for streams in app[STREAMS].values():
+        streams.clear()

@@ -11,7 +11,7 @@ from draplugin.kube import Api
 
 from .cluster import Cluster
 from .middleware import HEADERS, MAX_BODY, guard
-from .open_page_updates import STREAMS
+from .open_page_updates import STREAMS, end_streams
 from .pages import CLUSTER
 from .programs import PROGRAMS, Programs
 from .rate_limits import add_limits
@@ -31,6 +31,7 @@ def application(cluster: Cluster) -> web.Application:
     app[RENDERINGS] = Renderings(cluster)
     add_limits(app)
     app[STREAMS] = {}
+    app.on_shutdown.append(end_streams)
     app.add_routes(routes)
     app.on_response_prepare.append(_add_headers)
     return app
@@ -47,25 +48,22 @@ async def serve(
     cluster = Cluster(api, settings, clock)
     app = application(cluster)
     runner = web.AppRunner(app, access_log=None, shutdown_timeout=0.2, keepalive_timeout=75)
-    await runner.setup()
-    try:
-        async with cluster.running(), AsyncExitStack() as stack:
-            await cluster.until(lambda: cluster.answers)
-            if settings.has_own_tls:
-                from . import tls  # only then is the library cryptography loaded
+    async with cluster.running(), AsyncExitStack() as stack:
+        await runner.setup()
+        # The handlers end before the watches, because an open page would start new ones.
+        stack.push_async_callback(runner.cleanup)
+        await cluster.until(lambda: cluster.answers)
+        if settings.has_own_tls:
+            from . import tls  # only then is the library cryptography loaded
 
-                assert runner.server is not None
-                context = await tls.own_certificate(api, settings.namespace, clock())
-                port = await stack.enter_async_context(
-                    tls.listen(host, port, runner.server, context)
-                )
-            else:
-                await web.TCPSite(runner, host or None, port).start()
-                port = runner.addresses[0][1]
-            shown = f"[{host}]" if ":" in host else host or "localhost"
-            yield f"{'https' if settings.has_own_tls else 'http'}://{shown}:{port}"
-    finally:
-        await runner.cleanup()
+            assert runner.server is not None
+            context = await tls.own_certificate(api, settings.namespace, clock())
+            port = await stack.enter_async_context(tls.listen(host, port, runner.server, context))
+        else:
+            await web.TCPSite(runner, host or None, port).start()
+            port = runner.addresses[0][1]
+        shown = f"[{host}]" if ":" in host else host or "localhost"
+        yield f"{'https' if settings.has_own_tls else 'http'}://{shown}:{port}"
 
 
 async def _add_headers(_: web.Request, response: web.StreamResponse) -> None:

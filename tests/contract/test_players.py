@@ -141,7 +141,8 @@ async def test_an_sdl_game_keeps_its_players_over_a_sleep_with_and_without_the_p
     (privileged,) = await doctor(plugin, tmp_path, "is privileged")
     await run_as_printed(game, privileged["command"])
     await plays_through_a_sleep(game, on, off)
-    assert [it["name"] for it in game.pod["spec"]["containers"][0]["env"]] == ["HOME"]
+    names = sorted(it["name"] for it in game.pod["spec"]["containers"][0]["env"])
+    assert names == ["HOME", "PROTON_DISABLE_HIDRAW"]
 
 
 async def test_kodi_and_a_game_take_turns(game, pads, large_programs_image, plugin):

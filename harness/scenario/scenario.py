@@ -263,7 +263,8 @@ class Scenario:
         self, parameters: Mapping[str, Any] | None = None, name: str = "pad"
     ) -> Object:
         """Return a ResourceClaim for this controller that tolerates a disconnection forever."""
-        selector = f'device.attributes["{DOMAIN}"].address == "{self.address}"'
+        attributes = f'device.attributes["{DOMAIN}"]'
+        selector = f'{attributes}.address == "{self.address}"'
         request = {
             "name": "controller",
             "exactly": {

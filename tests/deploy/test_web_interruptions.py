@@ -108,6 +108,10 @@ def home(cluster):
 @pytest.fixture
 def page(cluster, home, tmp_path):
     """The page has stopped Kodi, and waits for its gamepad."""
+    # A new API server answers 429 until it has filled its cache for a kind (k8s.io/apiserver,
+    # pkg/storage/cacher). kubectl waits for that, so the page logs only watches that are refused.
+    kinds = "adapters,peripherals,pairingrequests"
+    cluster.kubectl("get", kinds, "--all-namespaces", "--field-selector=metadata.name=none")
     page = Page(cluster, tmp_path)
     try:
         page.open("/session", code=web.invite(cluster.kubeconfig, "Anna", page.url).split("#")[1])

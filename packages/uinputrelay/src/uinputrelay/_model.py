@@ -97,6 +97,8 @@ class DesiredPeripheral:
     * A new ``wanted_seat``, which is one of ``PeripheralState.possible_seats``, lets a connected
       gamepad feed that mirror. The relay grants it once. Withdraw it when
       ``PeripheralState.granted_seat`` equals it; the gamepad then stays where it is.
+    * A ``guest`` is lent to its group in ``DesiredState.player_groups``. No program of that group
+      reads its mirror, so it plays only by feeding the mirror of another gamepad.
     """
 
     address: str
@@ -114,6 +116,7 @@ class DesiredPeripheral:
     cable: bool = field(default=False, kw_only=True)
     disconnected_by: str = field(default="", kw_only=True)
     wanted_seat: str = field(default="", kw_only=True)
+    guest: bool = field(default=False, kw_only=True)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "axes", MappingProxyType(dict(sorted(self.axes.items()))))
@@ -280,7 +283,9 @@ class PeripheralState:
     gamepad can be exchanged with another of its group in ``DesiredState.player_groups``.
     ``possible_seats`` are the gamepads whose mirrors it can feed, including itself, from the lowest
     player. They are empty if ``seat`` is. ``granted_seat`` repeats ``wanted_seat`` once the relay
-    has granted it, even if the gamepad has moved on since then.
+    has granted it, even if the gamepad has moved on since then. ``guest`` means that the
+    gamepad is in a group as a guest. When it turns false, the group gets none of its events any
+    more. A gamepad whose ``seat`` is a guest feeds no program.
     """
 
     address: str
@@ -294,6 +299,7 @@ class PeripheralState:
     seat: str = field(default="", kw_only=True)
     possible_seats: tuple[str, ...] = field(default=(), kw_only=True)
     granted_seat: str = field(default="", kw_only=True)
+    guest: bool = field(default=False, kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -327,6 +333,7 @@ class Observed:
                         seat=peripheral.seat,
                         possible_seats=list(peripheral.possible_seats),
                         granted_seat=peripheral.granted_seat,
+                        guest=peripheral.guest,
                     ),
                 }
                 for peripheral in self.peripherals
@@ -384,6 +391,7 @@ def _peripheral_members(peripheral: DesiredPeripheral) -> dict[str, object]:
             cable=peripheral.cable,
             disconnected_by=peripheral.disconnected_by,
             wanted_seat=peripheral.wanted_seat,
+            guest=peripheral.guest,
         ),
         **({} if peripheral.wake_press else {"wake_press": False}),
     }
@@ -416,6 +424,7 @@ def _read_peripheral(value: object, where: str) -> DesiredPeripheral:
             members.get("disconnected_by", ""), f"{where}.disconnected_by", 64
         ),
         wanted_seat=_read_optional_address(members, "wanted_seat", where),
+        guest=_read_flag(members, "guest", where),
     )
 
 
@@ -511,6 +520,7 @@ def _read_peripheral_state(value: object, where: str) -> PeripheralState:
             members.get("possible_seats", []), f"{where}.possible_seats"
         ),
         granted_seat=_read_optional_address(members, "granted_seat", where),
+        guest=_read_flag(members, "guest", where),
     )
 
 

@@ -322,13 +322,33 @@ spec:
                   items:
                     type: string
                     maxLength: 317
+                guest:
+                  type: object
+                  description: >-
+                    Set while the gamepad is lent to a running pod as a guest. No claim has
+                    allocated the gamepad, so status.claims is empty, and any claim can take it away.
+                    The condition Guest says whether it plays.
+                  properties:
+                    claim:
+                      type: string
+                      maxLength: 317
+                      description: The ResourceClaim that takes the guest, as namespace/name.
+                    pods:
+                      type: array
+                      description: The pods that use this claim, each as namespace/name.
+                      maxItems: 256
+                      x-kubernetes-list-type: set
+                      items:
+                        type: string
+                        maxLength: 317
                 player:
                   type: integer
                   format: int32
                   minimum: 1
                   description: >-
                     The player number of the device in the pod that uses it. It is set only if the
-                    claim numbers its controllers with the parameter "order" or "lights".
+                    claim numbers its controllers with the parameter "order" or "lights". It is
+                    not set while the gamepad waits for a player in a claim that takes guests.
                 possiblePlayers:
                   type: array
                   maxItems: 32
@@ -437,7 +457,9 @@ spec:
                     Secret. InputReady is True if the device files that a pod gets exist. Stable
                     exists only while it is False. That is the case after a connection that ended
                     without input, and for a gamepad that keeps disconnecting or whose driver has
-                    failed, until it has worked for a minute.
+                    failed, until it has worked for a minute. Guest exists on a gamepad that no claim has
+                    allocated, while a claim on its node takes guests. It is True while the gamepad
+                    is lent to that claim, and otherwise its message says why it is not.
                   maxItems: 16
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]

@@ -867,7 +867,10 @@ spec:
                   is True if the device files that a pod gets exist. Stable exists
                   only while it is False. That is the case after a connection that
                   ended without input, and for a gamepad that keeps disconnecting
-                  or whose driver has failed, until it has worked for a minute.
+                  or whose driver has failed, until it has worked for a minute. Guest
+                  exists on a gamepad that no claim has allocated, while a claim on
+                  its node takes guests. It is True while the gamepad is lent to that
+                  claim, and otherwise its message says why it is not.
                 items:
                   description: One aspect of the state of the object.
                   properties:
@@ -926,6 +929,25 @@ spec:
                 description: The name that the device reports.
                 maxLength: 248
                 type: string
+              guest:
+                description: Set while the gamepad is lent to a running pod as a guest.
+                  No claim has allocated the gamepad, so status.claims is empty, and
+                  any claim can take it away. The condition Guest says whether it
+                  plays.
+                properties:
+                  claim:
+                    description: The ResourceClaim that takes the guest, as namespace/name.
+                    maxLength: 317
+                    type: string
+                  pods:
+                    description: The pods that use this claim, each as namespace/name.
+                    items:
+                      maxLength: 317
+                      type: string
+                    maxItems: 256
+                    type: array
+                    x-kubernetes-list-type: set
+                type: object
               icon:
                 description: Set only with the optional component liken-status. The
                   name of the icon that BlueZ has chosen for the device, such as input-keyboard.
@@ -1013,7 +1035,8 @@ spec:
               player:
                 description: The player number of the device in the pod that uses
                   it. It is set only if the claim numbers its controllers with the
-                  parameter "order" or "lights".
+                  parameter "order" or "lights". It is not set while the gamepad waits
+                  for a player in a claim that takes guests.
                 format: int32
                 minimum: 1
                 type: integer

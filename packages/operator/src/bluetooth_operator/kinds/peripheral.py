@@ -44,6 +44,14 @@ class LastBattery:
     time: str = ""
 
 
+@dataclass(frozen=True, slots=True)
+class GuestStatus:
+    """The claim to which a gamepad is lent and its pods, each as namespace/name."""
+
+    claim: str = ""
+    pods: tuple[str, ...] = ()
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PeripheralStatus:
     """The status of a Peripheral, which the operator writes.
@@ -65,6 +73,7 @@ class PeripheralStatus:
     types_letters: bool | None = renamed("typesLetters", None)
     claims: tuple[str, ...] = ()
     pods: tuple[str, ...] = ()
+    guest: GuestStatus | None = None
     player: int | None = None
     possible_players: tuple[int, ...] = renamed("possiblePlayers", ())
     last_connected_at: str = renamed("lastConnectedAt", "")

@@ -67,6 +67,20 @@ class Reason(StrEnum):
     NOT_TRUSTED = "NotTrusted"
     UNPAIRING = "Unpairing"
 
+    # The condition Guest of a Peripheral, which also uses READY
+    PLAYING = "Playing"
+    WAITING = "Waiting"
+    PENDING = "Pending"
+    DISABLED = "Disabled"
+    NOT_SELECTED = "NotSelected"
+    TAINTED = "Tainted"
+    RESERVED = "Reserved"
+    SEVERAL_CLAIMS = "SeveralClaims"
+    SEVERAL_NAMESPACES = "SeveralNamespaces"
+    OTHER_MODEL = "OtherModel"
+    RECENTLY_CLAIMED = "RecentlyClaimed"
+    UNAVAILABLE = "Unavailable"
+
     # PairingRequest that is pending or open
     ADAPTER_UNKNOWN = "AdapterUnknown"
     TOO_MANY_REQUESTS = "TooManyRequests"

@@ -39,12 +39,7 @@ nav:
   - Install:
       - Try the demo: docs/start/demo.md
       - Install with the installer: docs/start/install.md
-      - Questions of an administrator: docs/start/questions.md
-      - Install with Helm: docs/start/helm.md
-      - Install with kubectl or kustomize: docs/start/kubectl.md
-      - Install with Flux or Argo CD: docs/start/gitops.md
-      - Kubernetes 1.34 and 1.35: docs/start/older-kubernetes.md
-      - Without sudo, or from a laptop: docs/start/access.md
+      - Helm, kubectl, GitOps and other clusters: docs/start/other-tools.md
       - Import the pairings of a node: docs/start/import.md
       - Keep Bluetooth for Home Assistant: docs/start/host-bus.md
       - Coming from the Go operator: docs/start/migrating.md
@@ -103,7 +98,6 @@ nav:
       - How keyboards and remotes behave: docs/reference/keyboards.md
       - The media bus: docs/reference/media-bus.md
       - Rules for the settings of bluetoothd: docs/reference/settings.md
-      - Details of the installer: docs/reference/installer.md
       - Details of the web page: docs/reference/web.md
       - Differences from the Go operator: docs/reference/go-operator.md
       - Which controllers work: docs/reference/controllers.md

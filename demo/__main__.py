@@ -46,7 +46,7 @@ ERRORS = (
 # The story with --objects uses this namespace, and the usual story the namespace default.
 NAMESPACE = "living-room"
 LONGEST = 30 * 60.0
-# What docs/start/kubectl.md tells an administrator to apply.
+# What docs/start/other-tools.md tells an administrator to apply.
 MANIFESTS = ("crds.yaml", "install.yaml", "samples/bluetooth-input/deviceclass.yaml")
 
 

@@ -17,7 +17,7 @@ CRDS = DEPLOY / "crds.yaml"
 INSTALL = DEPLOY / "install.yaml"
 INSTALL_LIKEN = DEPLOY / "install-liken.yaml"
 UNINSTALL_PAGE = DEPLOY.parent / "docs/how-to/uninstall.md"
-KUBECTL_PAGE = DEPLOY.parent / "docs/start/kubectl.md"
+KUBECTL_PAGE = DEPLOY.parent / "docs/start/other-tools.md"
 
 Manifest = dict[str, Any]
 

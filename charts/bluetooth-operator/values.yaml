@@ -1,4 +1,4 @@
-# The values of the chart, with their defaults. docs/start/helm.md shows how to install it.
+# The values of the chart, with their defaults. docs/start/other-tools.md shows how to install it.
 # The chart has two DaemonSets: the operator with bluetoothd, and the relay.
 
 # Where the three images come from.
@@ -12,7 +12,7 @@ images:
   pullSecrets: []
 
 # Set this on a cluster with liken's DRA driver. The operator's pod then claims the radios from that
-# driver, and the nodes need no label: docs/start/kubectl.md.
+# driver, and the nodes need no label: docs/start/other-tools.md.
 liken: false
 # With `liken`, run only on the nodes that have the label bluetooth.liken.sh/radio=true.
 # Without `liken`, the pods always need that label.
@@ -42,7 +42,7 @@ selinux: false
 # own Bluetooth service. Use this for nodes that you cannot log in to.
 prepareNode: false
 # What may lose Bluetooth when that container stops the node's own service: `keyboards`, `programs`
-# or both. The container refuses any other loss: docs/start/gitops.md.
+# or both. The container refuses any other loss: docs/start/other-tools.md.
 prepareNodeDisconnects: []
 # Encrypt the Bluetooth keys in their Secrets. First put a key file on each node with a radio:
 # docs/how-to/encryption.md.

@@ -75,7 +75,7 @@ check_cluster() {
     check_migrated
     $replace || check_own
     if kubectl get --raw /apis/resource.k8s.io/v1/resourceslices | grep -q '"driver":"liken.sh"'; then
-        fail "this cluster has liken's driver. Follow the steps for liken in docs/start/kubectl.md."
+        fail "this cluster has liken's driver. Follow the steps for liken in docs/start/other-tools.md."
     fi
     others=$(other_nodes)
     for other in $others; do
@@ -91,7 +91,7 @@ check_rbac() {
     kubectl auth can-i get secrets -n "$namespace" --as=system:serviceaccount:bluetooth-check:nobody \
         >/dev/null 2>&1 || return 0
     problem="every pod of this cluster can read Secrets, and therefore the Bluetooth keys. On MicroK8s, run: \
-sudo microk8s enable rbac. For other clusters, see docs/start/kubectl.md."
+sudo microk8s enable rbac. For other clusters, see docs/start/other-tools.md."
     installed=$(installed_images)
     [ -n "$installed" ] || fail "$problem"
     ! $is_import_due || fail "$problem To update without importing this node's keys, add --no-import."
@@ -106,7 +106,7 @@ check_migrated() {
 
 check_not_helm() {
     release=$(kubectl get daemonsets -A -l $OURS -o 'jsonpath={.items[*].metadata.annotations.meta\.helm\.sh/release-name}')
-    [ -z "$release" ] || fail "Helm manages this installation. See docs/start/helm.md."
+    [ -z "$release" ] || fail "Helm manages this installation. See docs/start/other-tools.md."
 }
 
 # Fails if the operator was not installed by this script. Applying the plain manifests over such an

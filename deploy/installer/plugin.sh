@@ -19,7 +19,7 @@ find_python() {
 # builder does not fail the installation.
 install_plugin() {
     if ! find_python; then
-        say "The kubectl plugin needs Python 3.11 or newer. Install that and run this again, or see docs/start/access.md."
+        say "The kubectl plugin needs Python 3.11 or newer. Install that and run this again, or see docs/start/install.md."
         return
     fi
     say "Installing the kubectl plugin"
@@ -30,7 +30,7 @@ install_plugin() {
         cp -Rp $PLUGIN/libraries $draft
     elif ! (download_libraries $draft/libraries); then
         rm -rf $draft
-        say "The kubectl plugin was not installed. Run this again, or see docs/start/access.md."
+        say "The kubectl plugin was not installed. Run this again, or see docs/start/install.md."
         return
     fi
     # Copy the files instead of linking them, because root must not run files that the owner of the

@@ -44,8 +44,7 @@ pytestmark = [
 ]
 
 INSTALL = "docs/start/install.md"
-KUBECTL = "docs/start/kubectl.md"
-HELM = "docs/start/helm.md"
+OTHER_TOOLS = "docs/start/other-tools.md"
 UPDATE = "docs/how-to/upgrading.md"
 UNINSTALL = "docs/how-to/uninstall.md"
 MODULES = Path("/etc/modules-load.d/bluetooth.liken.sh.conf")
@@ -238,7 +237,8 @@ async def test_kubectl_installs_updates_rolls_back_and_deletes_everything(
     clone, pad, product, node
 ):
     earlier = await prepare_node(clone, "first")
-    await clone.type(block(KUBECTL, "With kubectl"))
+    await clone.type(block(OTHER_TOOLS, "Prepare the nodes"))
+    await clone.type(block(OTHER_TOOLS, "With kubectl"))
     await asyncio.to_thread(wait_until_rolled_out, node)
     await pair_and_play(pad)
 
@@ -260,7 +260,7 @@ async def test_helm_installs_updates_rolls_back_updates_from_a_registry_and_unin
 ):
     await prepare_node(clone, "first")
     await clone.type(block(INSTALL, "Several nodes"))
-    commands = block(HELM, "Install with Helm")
+    commands = block(OTHER_TOOLS, "With Helm")
     await clone.type(commands)
     await asyncio.to_thread(wait_until_rolled_out, node)
     await pair_and_play(pad)

@@ -22,7 +22,7 @@ from .conftest import APPLY
 pytestmark = pytest.mark.api
 
 NAMESPACE = "bluetooth-system"
-PAGE = (DEPLOY.parent / "docs/start/helm.md").read_text()
+PAGE = (DEPLOY.parent / "docs/start/other-tools.md").read_text()
 
 
 def helm(*arguments, values=None, check=True, program="helm"):
@@ -304,7 +304,7 @@ def test_every_value_is_tested_and_documented():
         "debugLogs",
         "prepareNodeDisconnects",
     }
-    # helm.md sends its readers to values.yaml, so each value needs a comment directly above it.
+    # The manual sends its readers to values.yaml, so each value needs a comment directly above it.
     commented = re.findall(r"^ *#.*\n( *\w+):", text, re.MULTILINE)
     members = [f"  {name}" for group in ("images", "web") for name in defaults[group]]
     assert sorted(commented) == sorted([*defaults, *members])
@@ -313,7 +313,7 @@ def test_every_value_is_tested_and_documented():
 
 def test_the_command_for_an_update_is_that_of_the_installation_with_a_tag():
     """Other tests run the command of the installation with a tag."""
-    install = block("docs/start/helm.md", "Install with Helm").splitlines()[-1]
+    install = block("docs/start/other-tools.md", "With Helm").splitlines()[-1]
     assert block("docs/how-to/upgrading.md", "With Helm") == f"{install} --set images.tag=TAG\n"
 
 
@@ -460,7 +460,7 @@ def test_no_step_in_the_life_of_a_release_deletes_a_key(empty_cluster):
 @pytest.mark.parametrize("program", ["helm", "helm 3"])
 def test_an_update_keeps_the_values_the_key_file_and_the_logins(empty_cluster, program):
     kubectl = empty_cluster.kubectl
-    _, *typed = block("docs/start/helm.md", "Install with Helm").splitlines()[-1].split()
+    _, *typed = block("docs/start/other-tools.md", "With Helm").splitlines()[-1].split()
     typed = [CHART if word.startswith("charts/") else word for word in typed]
 
     def upgrade(*options, check=True):

@@ -38,7 +38,8 @@ def kubectl(empty_cluster, monkeypatch: pytest.MonkeyPatch) -> Kubectl:
 
 
 def install(kubectl: Kubectl) -> None:
-    for command in commands(KUBECTL_PAGE, "With kubectl"):
+    label = commands(KUBECTL_PAGE, "Prepare the nodes")
+    for command in label + commands(KUBECTL_PAGE, "With kubectl"):
         first, _, otherwise = shlex.join(command).partition(" '||' kubectl ")
         try:
             kubectl(*shlex.split(first))

@@ -106,7 +106,7 @@ def test_the_kubeconfig_stays_private_and_the_plugin_says_to_use_sudo(installed)
 
 
 def test_the_manuals_way_without_sudo_lists_the_gamepad(playing):
-    assert "DualSense" in playing.type(block("docs/start/access.md", "Without sudo"))
+    assert "DualSense" in playing.type(block("docs/start/install.md", "Without sudo"))
     assert playing.type("stat -c %a ~/.kube/k3s.yaml") == "600"
 
 

@@ -78,7 +78,7 @@ spec:
               The operator on node {{ $labels.node }} cannot write its ResourceSlice: {{ $labels.cause }}.
             runbook: docs/how-to/alerts.md#bluetoothdevicesnotpublished
         - alert: BluetoothTaintsDropped
-          # On Kubernetes 1.34, taints have to stay off: docs/start/older-kubernetes.md.
+          # On Kubernetes 1.34, taints have to stay off: docs/start/install.md.
           expr: bluetooth_device_taints_supported == 0 unless bluetooth_kubernetes_minor_version == 34
           for: 15m
           labels:

@@ -200,7 +200,7 @@ def explain(error: KubectlError) -> str:
         # The kubectl of k3s prefers its own file to ~/.kube/config (pkg/kubectl/main.go).
         return (
             f"{error}\nYour user may not read {denied[1]}. Put sudo before this command, or set"
-            " KUBECONFIG to a copy of your own: docs/start/access.md."
+            " KUBECONFIG to a copy of your own: docs/start/install.md."
         )
     if error.reason == "Forbidden":
         sample = "deploy/samples/access allows reading and pairing, and no other change"

@@ -27,7 +27,7 @@ _REFUSAL = "Nothing was changed. To let its pod wait, add --force."
 _TAKE_TURNS = "The workloads can take turns, with the command switch."
 _NO_TAINTS = (
     "--end-after needs device taints, which this cluster ignores. Kubernetes has them since 1.36,"
-    " and 1.35 can switch them on: docs/start/older-kubernetes.md. Nothing was changed."
+    " and 1.35 can switch them on: docs/start/install.md. Nothing was changed."
 )
 
 

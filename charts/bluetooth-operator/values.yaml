@@ -94,7 +94,8 @@ web:
     tlsSecret: ""
     annotations: {}
   # Affinity rules for the page's pod. The values for the DaemonSets above, such as `affinity` and
-  # `tolerations`, do not apply to that pod.
+  # `tolerations`, do not apply to that pod. It runs beside an operator, where an imported image is,
+  # unless `images.registry` is set or these rules require certain nodes.
   affinity: {}
   # Further tolerations for the page's pod.
   tolerations: []

@@ -240,7 +240,7 @@ MODELS = {
         input_class="key",
         input_kind="remote",
         button=("KEY_ENTER", 0, reports.KEY_ENTER),
-        advice="See [what the pod receives when it wakes](keyboards.md#remotes-that-sleep).",
+        advice="See [what the pod receives when it wakes](../how-to/keyboards.md#remotes-that-sleep).",
     ),
     "scanner": Model(
         title="A barcode scanner",
@@ -255,7 +255,7 @@ MODELS = {
         button=("KEY_ENTER", 2, reports.KEY_ENTER),
         advice=(
             "Put it into its keyboard mode (HID). The pod receives [the whole code, even of the"
-            " first scan after a sleep](keyboards.md#after-a-sleep)."
+            " first scan after a sleep](../how-to/keyboards.md#after-a-sleep)."
         ),
     ),
     "ipega": Model(

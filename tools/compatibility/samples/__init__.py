@@ -12,6 +12,7 @@ from . import (
     drivers,
     fleet,
     gamepad,
+    guests,
     hidraw_and_cable,
     identity,
     installer,
@@ -32,6 +33,6 @@ def written() -> dict[str, bytes]:
     with TemporaryDirectory() as name:
         folder = Path(name)
         gamepad.write(folder)  # first, because it writes the key file
-        for module in (*others, hidraw_and_cable, players, reservations):
+        for module in (*others, guests, hidraw_and_cable, players, reservations):
             module.write(folder)
         return layers.read(folder)

@@ -18,8 +18,8 @@ from draplugin.kube import CRDS, NAMESPACES, Api, Conflict, NotFound
 
 from ..bonds.encryption import Keyring
 from ..bonds.identity import encrypt_identity, stored_identity
-from ..claims.delivery import delivery
-from ..claims.prepared import ADDRESS, discovery_record, place_record, record
+from ..claims.entry import entry
+from ..claims.prepared import ADDRESS
 from ..kinds.bond_secret import identity_key
 from ..kinds.json_conversion import RawObject
 from ..kinds.metadata import parse_metadata
@@ -227,23 +227,9 @@ class ActionHandler:
 
     async def _update_claim_nodes(self, action: UpdateClaimNodes) -> None:
         claimed = action.claimed
-        mirrors = action.mirrors
-        folders = claimed.folder, claimed.numbered_folder
-        given = delivery(
-            mirrors,
-            claimed.parameters,
-            action.input_kind,
-            *folders,
-            hidraw=action.hidraw,
-            js_number=claimed.js_number,
+        given, annotations = entry(
+            claimed, action.input_kind, action.mirrors, dict(action.vacant_mirrors), action.hidraw
         )
-        annotations = {
-            **record(claimed.address, claimed.parameters, mirrors, claimed.nodes, action.hidraw),
-            **discovery_record(given, mirrors, claimed.folder, claimed.joysticks),
-            **place_record(
-                claimed.place, claimed.numbered_folder, claimed.group, claimed.js_number
-            ),
-        }
 
         def change(device: Prepared) -> Prepared:
             if device.annotations.get(ADDRESS) != claimed.address.colons:

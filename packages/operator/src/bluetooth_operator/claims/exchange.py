@@ -21,7 +21,7 @@ _FURTHER_INPUTS = frozenset({"accelerometer", "touchpad"})
 
 def takes_part(parameters: Parameters, mirrors: Sequence[NodeState], kind: str) -> bool:
     """Return whether a claim lets a controller of the input kind `kind` change its player."""
-    return parameters.order == SWITCHED_ON and not _obstacle(parameters, mirrors, kind)
+    return parameters.order == SWITCHED_ON and not why_fixed(parameters, mirrors, kind)
 
 
 def fixed_players(
@@ -35,7 +35,7 @@ def fixed_players(
         return
     gamepads: dict[Address, Snapshot] = {}
     for address, (mirrors, kind) in controllers.items():
-        if obstacle := _obstacle(parameters, mirrors, kind):
+        if obstacle := why_fixed(parameters, mirrors, kind):
             yield f"Controller {address} keeps its player number, because {obstacle}."
         else:
             gamepads[address] = joysticks(mirrors, kind)[0].snapshot
@@ -48,7 +48,7 @@ def fixed_players(
             )
 
 
-def _obstacle(parameters: Parameters, mirrors: Sequence[NodeState], kind: str) -> str:
+def why_fixed(parameters: Parameters, mirrors: Sequence[NodeState], kind: str) -> str:
     """Return why a controller cannot change its player, as the end of a sentence, or ""."""
     if not joysticks(mirrors, kind):
         return "it is not a gamepad"

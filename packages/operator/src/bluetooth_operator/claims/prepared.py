@@ -7,6 +7,10 @@ that their containers have the right nodes.
 
 A record of format 1 contains `demand` instead of `parameters`, and its nodes do not name the
 virtual device.
+
+The records of vacant players are nested in the record of their model. Release 0.6.0 does not read
+them. So their device numbers are also among the model's nodes, without a fingerprint, and after a
+rollback that release gives these numbers to no other device.
 """
 
 from __future__ import annotations
@@ -26,6 +30,7 @@ from uinputrelay import PLAYERS, HidrawState, NodeState
 from .. import names
 from ..kinds.formats import FORMAT, format_problem
 from .delivery import BY_REQUEST, JOYSTICK_NAME, JOYSTICK_PATH, Delivery
+from .guests import GuestOption, read_options, write_options
 from .parameters import HIDRAW, Parameters
 from .user_namespace import BY_NUMBER
 
@@ -42,6 +47,9 @@ PLACE = "place"
 GROUP = "group"
 # This one exists only for a gamepad with `discovery: [js0]`.
 JS_NUMBER = "js-number"
+# These exist only for a gamepad whose player a guest may take, and for the model of vacant players.
+GUEST_OPTIONS = "guest-options"
+VACANT = "vacant"
 _FORMAT = "format"
 _DEMAND = "demand"
 
@@ -101,6 +109,12 @@ class PreparedController:
     group: str = ""
     # The N of /dev/input/jsN in the containers, if the claim numbers these files itself.
     js_number: int | None = None
+    # What a guest has to pass to take this controller's player; empty if no guest may.
+    guest_options: tuple[GuestOption, ...] = ()
+    # The players without a gamepad whose mirrors copy this controller; see `claims.vacant`.
+    vacant: tuple[PreparedController, ...] = ()
+    # For a vacant player, the controller that its mirror copies.
+    model: Address | None = None
 
     @property
     def player(self) -> int | None:
@@ -228,6 +242,26 @@ def place_record(
     return {name: text for name, text in members.items() if text}
 
 
+def guest_record(options: Sequence[GuestOption]) -> dict[str, str]:
+    """Return the CDI annotation that records which guests may take a controller's player."""
+    return {GUEST_OPTIONS: write_options(options)} if options else {}
+
+
+def with_vacant_record(
+    annotations: Mapping[str, str], vacant: Mapping[Address, Mapping[str, str]]
+) -> dict[str, str]:
+    """Return a controller's annotations, together with those of each of its vacant players."""
+    combined = dict(annotations)
+    if vacant:
+        combined[VACANT] = json.dumps({address.dashes: own for address, own in vacant.items()})
+    for name in (NODES, JOYSTICKS):
+        nodes = (node for own in vacant.values() for node in _nodes(own.get(name, "[]")))
+        if placeholders := _placeholders(nodes):
+            listed = (*_nodes(annotations.get(name, "[]")), *placeholders)
+            combined[name] = json.dumps([astuple(node) for node in listed])
+    return combined
+
+
 def prepared_controllers(claims: Iterable[PreparedClaim]) -> Iterator[PreparedController]:
     """Yield the address, parameters and device files of each controller in these prepared claims.
 
@@ -264,6 +298,8 @@ def _read(claim: ClaimRef, device: Prepared) -> PreparedController | None:
         joysticks = _nodes(device.annotations.get(JOYSTICKS, "[]"))
         place = _optional_number(device.annotations, PLACE)
         js_number = _optional_number(device.annotations, JS_NUMBER)
+        options = read_options(device.annotations.get(GUEST_OPTIONS, "[]"))
+        vacant = tuple(_vacant(claim, device))
     except (ValueError, RecursionError, ParameterError) as error:
         nodes = _unknown(numbers)
         joysticks = _unknown(_numbers(device, joysticks=True))
@@ -272,20 +308,45 @@ def _read(claim: ClaimRef, device: Prepared) -> PreparedController | None:
         )
     folder, numbered = (device.annotations.get(name, "") for name in (FOLDER, NUMBERED_FOLDER))
     group = device.annotations.get(GROUP, "")
+    vacant_nodes = _placeholders(node for player in vacant for node in player.nodes)
+    vacant_joysticks = _placeholders(node for player in vacant for node in player.joysticks)
     return PreparedController(
         claim,
         address,
         parameters,
-        nodes,
-        numbers,
+        tuple(node for node in nodes if node not in vacant_nodes),
+        numbers.difference(*(player.numbers for player in vacant)),
         "",
-        joysticks,
+        tuple(node for node in joysticks if node not in vacant_joysticks),
         folder,
         numbered,
         place,
         group,
         js_number,
+        options,
+        vacant,
     )
+
+
+def _vacant(claim: ClaimRef, model: Prepared) -> Iterator[PreparedController]:
+    """Parse the records of the vacant players in a controller's entry. Raises ValueError."""
+    records = json.loads(model.annotations.get(VACANT, "{}"))
+    if not isinstance(records, dict) or not all(map(_is_record, records.values())):
+        raise ValueError(f"{VACANT}: must map addresses to records")
+    for name, own in records.items():
+        player = _read(claim, replace(model, device=name, annotations=own))
+        if player is None or player.problem:
+            raise ValueError(f"{VACANT}: {player.problem if player else 'invalid address'}")
+        numbers = player.numbers & {(node.major, node.minor) for node in player.nodes}
+        yield replace(player, numbers=numbers, model=Address(model.device))
+
+
+def _is_record(value: object) -> bool:
+    return isinstance(value, dict) and all(isinstance(text, str) for text in value.values())
+
+
+def _placeholders(nodes: Iterable[DeliveredNode]) -> tuple[DeliveredNode, ...]:
+    return _unknown({(node.major, node.minor) for node in nodes})
 
 
 def _optional_number(annotations: Mapping[str, str], name: str) -> int | None:

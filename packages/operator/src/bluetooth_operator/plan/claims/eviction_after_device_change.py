@@ -12,7 +12,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from bluezclient import Address
+from uinputrelay import NodeState
 
+from ...claims.delivery import joysticks
 from ...claims.parameters import HIDRAW
 from ...claims.prepared import PreparedController, delivered
 from ...world import World
@@ -36,10 +38,16 @@ def claims_to_update(world: World) -> Iterator[UpdateClaimNodes]:
     for claimed in world.prepared:
         mirrors = world.mirrors(claimed.address)
         hidraw = world.hidraw(claimed.address)
-        if claimed.outdated(mirrors, hidraw):
+        vacant = tuple((player.address, world.mirrors(player.address)) for player in claimed.vacant)
+        is_outdated = claimed.outdated(mirrors, hidraw) or any(
+            player.outdated(_vacant_mirrors(world, claimed, player)) for player in claimed.vacant
+        )
+        if mirrors and is_outdated:
             why = _why_moved(world, claimed.address, [claimed])
             kind = input_kind_of(world, claimed.address)
-            yield UpdateClaimNodes(claimed, mirrors, why, kind, world.taints_supported, hidraw)
+            yield UpdateClaimNodes(
+                claimed, mirrors, why, kind, world.taints_supported, hidraw, vacant
+            )
 
 
 def reason_to_evict(world: World, address: Address) -> str:
@@ -49,7 +57,6 @@ def reason_to_evict(world: World, address: Address) -> str:
     that the mirrors have changed since a claim was prepared, that a CDI file or the record in it
     cannot be read, and that liken's Go operator has prepared the claim.
     """
-    mirrors = world.mirrors(address)
     prepared_claims = world.claims_on(address)
     end = "the pod is evicted" if world.taints_supported else "its pod has to be restarted"
     if file := world.foreign_files.get(address.dashes):
@@ -61,8 +68,7 @@ def reason_to_evict(world: World, address: Address) -> str:
             f"{world.corrupt_files[0]} on node {world.node} cannot be read. If its claim has this"
             f" device, {end}. No other claim is prepared until that pod is gone."
         )
-    hidraw = world.hidraw(address)
-    moved = [claimed for claimed in prepared_claims if claimed.moved(mirrors, hidraw)]
+    moved = [claimed for claimed in prepared_claims if _has_moved(world, claimed)]
     if not moved:
         return ""
     claims = ", ".join(sorted(str(prepared.claim) for prepared in moved))
@@ -75,6 +81,20 @@ def reason_to_evict(world: World, address: Address) -> str:
     if not world.taints_supported:
         return f"{why} The pods with these claims have to end: {claims}. {HOW_TO_RESTART}"
     return f"{why} Pods with these claims {fate}: {claims}."
+
+
+def _has_moved(world: World, claimed: PreparedController) -> bool:
+    """Return whether a claim has an old device file of a controller or of its vacant players."""
+    return claimed.moved(world.mirrors(claimed.address), world.hidraw(claimed.address)) or any(
+        player.moved(_vacant_mirrors(world, claimed, player)) for player in claimed.vacant
+    )
+
+
+def _vacant_mirrors(
+    world: World, model: PreparedController, player: PreparedController
+) -> list[NodeState]:
+    """Return the mirrors of a vacant player that its claim gets."""
+    return joysticks(world.mirrors(player.address), input_kind_of(world, model.address))
 
 
 def _why_moved(world: World, address: Address, moved: Sequence[PreparedController]) -> str:

@@ -31,4 +31,6 @@ def seats_by_player(world: World, address: Address) -> dict[int, Address]:
 
 def number_of(world: World, seat: Address) -> int | None:
     """Return the player number of a seat, if its claim has numbers."""
-    return next(filter(None, (claimed.player for claimed in world.claims_on(seat))), None)
+    vacant = (player for player in world.vacant if player.address == seat)
+    numbers = (claimed.player for claimed in (*world.claims_on(seat), *vacant))
+    return next(filter(None, numbers), None)

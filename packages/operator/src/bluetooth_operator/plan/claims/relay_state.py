@@ -9,7 +9,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from uinputrelay import MAX_NODES, MAX_RESERVED, DesiredNode, DesiredPeripheral, DesiredState
+from uinputrelay import (
+    MAX_NODES,
+    MAX_PERIPHERALS,
+    MAX_RESERVED,
+    DesiredNode,
+    DesiredPeripheral,
+    DesiredState,
+)
 
 from ...claims import combined_parameters
 from ...claims.delivery import joysticks
@@ -26,6 +33,7 @@ from .device_limit import relayed_devices
 from .player_groups import disconnected_by, player_groups
 from .player_requests import wanted_seat
 from .readers import may_forward
+from .vacant_mirrors import vacant_peripherals
 
 
 def desired_state(world: World) -> DesiredState:
@@ -38,14 +46,15 @@ def desired_state(world: World) -> DesiredState:
         candidate for candidate in controllers(world) if candidate.address in relayed_devices(world)
     )
     peripherals = tuple(_peripheral(world, controller) for controller in relayed)
+    records = (*world.prepared, *world.vacant)
     reserved = (
-        *combined_parameters.reserved_numbers(world.prepared),
+        *combined_parameters.reserved_numbers(records),
         *sorted(world.awaiting_order),
     )
     return DesiredState(
-        peripherals,
+        (*peripherals, *vacant_peripherals(world))[:MAX_PERIPHERALS],
         reserved[:MAX_RESERVED],
-        reserved_joysticks=combined_parameters.reserved_numbers(world.prepared, joysticks=True),
+        reserved_joysticks=combined_parameters.reserved_numbers(records, joysticks=True),
         player_groups=tuple(
             tuple(address.colons for address in group) for group in player_groups(world)
         ),

@@ -2,7 +2,7 @@
 
 from bluetooth_operator import names
 from bluetooth_operator.claims.prepared import prepared_controllers
-from draplugin.driver import cdi
+from draplugin import cdi
 
 from tools.compatibility.samples.gamepad import MIRROR
 from tools.compatibility.samples.guests import OPTION, VACANT, VACANT_MIRROR

@@ -23,6 +23,7 @@ SETTINGS = [
     "--end-after 10m",
     "--fixed-order",
     "--no-wake-press",
+    "--keep-room",
     "--class den --no-wake-press --hidraw --fixed-order --js0 --end-after 90s",
 ]
 
@@ -62,7 +63,8 @@ def fresh(words):
 
 @pytest.mark.parametrize("settings", SETTINGS)
 def test_each_setting_stays_through_later_commands_and_is_printed(settings):
-    objects, said = use(after(f"{FIRST} {settings}", ""), "--preset kiosk --players 3")
+    second = "--players 4" if settings == "--keep-room" else ""  # one player has no room to keep
+    objects, said = use(after(f"{FIRST} {settings}", second), "--preset kiosk --players 3")
     assert claim_of(objects) == fresh(f"--preset kiosk --players 3 {settings}")
     assert claim_of(objects) != fresh("--preset kiosk --players 3")
     assert f"It keeps the earlier options: {settings}. --reset-options drops them." in said
@@ -96,6 +98,21 @@ def test_a_setting_for_gamepads_does_not_refuse_other_controllers(preset):
     objects, said = use(after(f"{FIRST} --hidraw --js0 --class den"), f"--preset {preset}")
     assert claim_of(objects) == fresh(f"--preset {preset} --class den")
     assert "fit none of these controllers: --hidraw --js0." in said
+
+
+@pytest.mark.parametrize("words", ["--players 1", "--players 2 --hidraw", "--preset kiosk"])
+def test_keep_room_is_dropped_with_its_cause_if_the_new_command_rules_it_out(words):
+    objects, said = use(after(f"{FIRST} --keep-room"), words)
+    assert claim_of(objects) == fresh(words)
+    assert "It drops the earlier option --keep-room, because" in said
+
+
+def test_keep_room_is_refused_if_a_kept_setting_rules_it_out():
+    objects = after(f"{FIRST} --fixed-order")
+    with pytest.raises(Problem, match="--keep-room cannot work here, because with --fixed-order"):
+        use(objects, "--players 2 --keep-room")
+    objects, _ = use(objects, "--players 2 --keep-room --reset-options")
+    assert claim_of(objects) == fresh("--players 2 --keep-room")
 
 
 def test_a_setting_that_a_rollback_has_taken_away_does_not_return():

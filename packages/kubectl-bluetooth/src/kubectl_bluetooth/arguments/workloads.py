@@ -45,6 +45,11 @@ def add_use_options(command: argparse.ArgumentParser) -> None:
     )
     add("--fixed-order", action="store_true", help=text)
     text = (
+        "give the game all its --players from the start, so that a gamepad that is paired later"
+        " joins without a restart; some programs count the vacant players as connected gamepads"
+    )
+    add("--keep-room", action="store_true", help=text)
+    text = (
         "name the gamepads /dev/input/js0, js1 and so on, for a program that opens only these"
         " paths; Chromium then finds no gamepad"
     )
@@ -59,8 +64,8 @@ def add_use_options(command: argparse.ArgumentParser) -> None:
         ),
     )
     text = (
-        "do not keep the --class, --no-wake-press, --hidraw, --fixed-order, --js0 and --end-after"
-        " of the workload's earlier use"
+        "do not keep the --class, --no-wake-press, --hidraw, --fixed-order, --keep-room, --js0 and"
+        " --end-after of the workload's earlier use"
     )
     add("--reset-options", action="store_true", help=text)
     add(

@@ -40,6 +40,9 @@ def kept(
     useless = [name for name in unnamed if name in _FOR_GAMEPADS and name not in effective]
     staying = [name for name in unnamed if name not in useless]
     lines = []
+    if "keep_room" in staying and merged.room_obstacle:
+        staying.remove("keep_room")
+        lines.append(f"It drops the earlier option --keep-room, because {merged.room_obstacle}.")
     if staying and options.output:
         # A file in a repository has to depend only on the command that has printed it.
         lines.append(

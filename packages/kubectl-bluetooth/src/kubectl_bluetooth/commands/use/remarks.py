@@ -16,7 +16,7 @@ from ...model.programs import Program, our_claims
 from ...model.snapshot import Snapshot
 from ...model.variables import SDL
 from ...model.workloads import OWN_CLAIM
-from . import environment, fixed_paths, hidraw_option, mount_removal, player_order
+from . import environment, fixed_paths, guest_option, hidraw_option, mount_removal, player_order
 from .goal import Goal
 
 _FOR_REPOSITORY = "With -o yaml you get it for your repository instead."
@@ -43,6 +43,7 @@ def notes(now: Snapshot, program: Program, goal: Goal) -> Iterator[str]:
     yield from fixed_paths.notes(before, goal.template, loses_mount=loses_mount)
     yield from hidraw_option.notes(now, goal.template)
     yield from player_order.notes(now, goal.template)
+    yield from guest_option.notes(before, goal.template)
     containers = item.template.spec.running_containers
     if others := ", ".join(container.name for container in containers if container.name != chosen):
         yield f"The container {chosen} gets the controllers. --container chooses another: {others}."

@@ -10,7 +10,7 @@ import shlex
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from ..kinds.claims import Config, Template
+from ..kinds.claims import KEEP_ROOM, Config, Template
 from ..objects import GROUP, parse_address
 from ..ownership import RESERVED_FOR
 from ..workloads import Workload
@@ -33,6 +33,7 @@ SETTINGS = {
     "fixed_order": "--fixed-order",
     "js0": "--js0",
     "end_after": "--end-after",
+    "keep_room": "--keep-room",
 }
 # The option without which `use` keeps the earlier settings of a workload.
 RESET = "--reset-options"
@@ -58,6 +59,8 @@ class Selection:
     fixed_order: bool = False
     # Whether the gamepads are /dev/input/js0, js1 and so on, instead of the node's numbers.
     js0: bool = False
+    # Whether the pod has the device files of all its players, even if fewer gamepads are paired.
+    keep_room: bool = False
 
     @classmethod
     def of(cls, template: Template) -> Selection:
@@ -101,6 +104,7 @@ class Selection:
             end_after=end_after,
             fixed_order=FIXED_ORDER_ANNOTATION in annotations,
             js0=JS0 in words,
+            keep_room=KEEP_ROOM in template.claim_annotations,
         )
 
     def __str__(self) -> str:
@@ -122,6 +126,33 @@ class Selection:
         """
         adds_one = self.preset == "kiosk" or (self.is_reader and not self.players)
         return self.preset if adds_one and not self.named else ""
+
+    @property
+    def has_any_gamepads(self) -> bool:
+        """Whether the claim has a request for gamepads that the user has not named."""
+        return bool(self.players) or not (self.named or self.any_other)
+
+    @property
+    def guest_obstacle(self) -> str:
+        """Why the claim takes no guests, as the end of a sentence; empty if it takes them."""
+        if self.is_reader:
+            return "--preset reader gives a program only the controllers that it starts with"
+        if not self.has_any_gamepads:
+            return "the claim asks for no gamepads with --players"
+        if self.hidraw:
+            return "with --hidraw, the game reads each gamepad directly"
+        if self.fixed_order:
+            return "with --fixed-order, no gamepad takes the player of another"
+        if self.end_after:
+            return "with --end-after, a gamepad that is off ends the pod"
+        return ""
+
+    @property
+    def room_obstacle(self) -> str:
+        """Why --keep-room cannot work, as the end of a sentence; empty if it can."""
+        if self.guest_obstacle or self.players > 1:
+            return self.guest_obstacle
+        return "it needs --players 2 or more"
 
     @property
     def settings(self) -> list[str]:
@@ -150,7 +181,9 @@ class Selection:
             words += ["--players", str(self.players)]
         if self.preset:
             words += ["--preset", self.preset]
-        words += self.words_for(self.settings)
+        # Advice changes a stored selection, and `use` refuses --keep-room if it no longer fits.
+        unfit = ["keep_room"] if self.room_obstacle else []
+        words += self.words_for(name for name in self.settings if name not in unfit)
         words += more
         if any(text.startswith("-") for text in self.named):
             words.append("--")

@@ -13,6 +13,12 @@ from ..workloads import LABEL, Workload
 from .metadata import Metadata, Resource, at
 from .taints import Toleration
 
+# These annotations of a claim list request names, with commas between them. The first names the
+# requests in which a free gamepad may play as a guest. The second names the requests that get all
+# their players from the start. An operator that does not know them still prepares the claim.
+GUESTS = f"{GROUP}/guests"
+KEEP_ROOM = f"{GROUP}/keep-room"
+
 
 def _selectors(owner: Object) -> tuple[str, ...]:
     return tuple(at(selector, "cel").get("expression", "") for selector in at(owner, "selectors"))
@@ -196,6 +202,12 @@ class Template(Resource):
     def parse(cls, item: Object) -> Self:
         """Parse a ResourceClaimTemplate."""
         return cls(Metadata.parse(item), Devices.parse(at(item, "spec", "spec", "devices")), item)
+
+    @property
+    def claim_annotations(self) -> Object:
+        """The annotations that Kubernetes copies to each claim of the template."""
+        annotations: Object = at(self.raw, "spec", "metadata", "annotations")
+        return annotations
 
     @property
     def workload(self) -> Workload:

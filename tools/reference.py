@@ -13,6 +13,9 @@ from tools.manifests import DEPLOY, Manifest
 
 PAGES = Path(__file__).parents[1] / "docs" / "reference"
 NOTE = "<!-- Generated from deploy/ by ./dev nox -s reference, so change the schema there. -->"
+# The descriptions of the fields that only the users of liken's Go operator need begin like this.
+LIKEN_ONLY = "Set only with the optional component liken-status."
+CONDITIONS = "The [conditions and their reasons](devices.md#conditions)."
 
 
 def definitions() -> list[Manifest]:
@@ -28,19 +31,16 @@ def page(crd: Manifest) -> str:
     (version,) = crd["spec"]["versions"]
     schema = version["schema"]["openAPIV3Schema"]
     spec, status = (schema["properties"][part] for part in ("spec", "status"))
-    columns = [_column(column) for column in version["additionalPrinterColumns"]]
     lines = [
         f"# {names['kind']}",
         NOTE,
         schema["description"],
         f"`apiVersion: {crd['spec']['group']}/{version['name']}`, {_scope(crd)}.",
+        f"The short name for kubectl is `{names['shortNames'][0]}`.",
         f"## spec\n\n{spec['description']}",
-        _table("field", "type", _fields(spec, "")),
+        _table(_fields(spec, "")),
         f"## status\n\n{status['description']}",
-        _table("field", "type", _fields(status, "")),
-        f"## Columns of `kubectl get {names['plural']}`",
-        f"The short form is `kubectl get {names['shortNames'][0]}`.",
-        _table("column", "shown", columns),
+        _table(_fields(status, "")),
     ]
     return "\n\n".join(lines) + "\n"
 
@@ -52,8 +52,16 @@ def _scope(crd: Manifest) -> str:
 
 
 def _fields(schema: Manifest, path: str) -> Iterator[tuple[str, str, str]]:
-    """Yield name, type and description of each field, including the fields of lists."""
+    """Yield name, type and description of each field, including the fields of lists.
+
+    The fields for liken-status and those of a condition are left to `kubectl explain`.
+    """
     for name, field in schema.get("properties", {}).items():
+        if field["description"].startswith(LIKEN_ONLY):
+            continue
+        if name == "conditions":
+            yield "`conditions`", _type(field), CONDITIONS
+            continue
         # Users do not write the fields of lists, so it does not matter which of them are required.
         required = name in schema.get("required", ()) and not path
         description = f"Required. {field['description']}" if required else field["description"]
@@ -71,14 +79,9 @@ def _type(field: Manifest) -> str:
     return "time" if field.get("format") == "date-time" else str(field["type"])
 
 
-def _column(column: Manifest) -> tuple[str, str, str]:
-    shown = "with `-o wide`" if column.get("priority") else "always"
-    return column["name"].upper(), shown, column.get("description", "The age of the object.")
-
-
-def _table(first: str, second: str, rows: Iterable[tuple[str, str, str]]) -> str:
-    """Return a Markdown table whose last column is the description."""
-    header = [(first, second, "description"), ("---",) * 3]
+def _table(rows: Iterable[tuple[str, str, str]]) -> str:
+    """Return a Markdown table of fields."""
+    header = [("field", "type", "description"), ("---",) * 3]
     return "\n".join(f"| {' | '.join(row)} |" for row in [*header, *rows])
 
 

@@ -1,4 +1,4 @@
-# The alerts. docs/how-to/alerts.md says for each what it means and what to do.
+# The alerts. docs/how-to/alerts.md says how to receive them.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -19,7 +19,12 @@ spec:
           annotations:
             summary: >-
               Prometheus cannot read the metrics of the Bluetooth operator on node {{ $labels.node }}.
-            runbook: docs/how-to/alerts.md#bluetoothoperatordown
+            description: >-
+              While the operator is down, new pods with controllers do not start, and while its whole pod is
+              down, running pods get no input. If the pod does not run, describe it to see why. If it runs,
+              look for "cannot serve metrics" in its log, and check that Prometheus can reach port 9477 of the
+              node.
+            runbook: docs/how-to/alerts.md#the-alerts
         - alert: BluetoothNodeProblem
           expr: bluetooth_node_problem == 1
           for: 10m
@@ -29,7 +34,11 @@ spec:
             summary: >-
               Node {{ $labels.node }} has no Bluetooth radio, or cannot use one of its radios:
               {{ $labels.reason }}.
-            runbook: docs/how-to/alerts.md#bluetoothnodeproblem
+            description: >-
+              Run "kubectl describe node {{ $labels.node }}", whose events say what to do. If you have removed
+              the radio for good, unpair its devices and delete its Adapter. An Adapter with spec.unused
+              raises no alert.
+            runbook: docs/reference/devices.md#adapter
         - alert: BluetoothRadioHung
           expr: increase(bluetooth_adapter_hangs_total[1h]) > 0
           for: 1m
@@ -38,7 +47,11 @@ spec:
           annotations:
             summary: >-
               Radio {{ $labels.adapter }} on node {{ $labels.node }} stopped answering within the last hour.
-            runbook: docs/how-to/alerts.md#bluetoothradiohung
+            description: >-
+              That has disconnected its controllers. The operator resets the radio, and "kubectl get adapters"
+              shows whether it is ready again. If it is not, unplug it and plug it in again, or restart the
+              node.
+            runbook: docs/how-to/troubleshooting.md#the-radio-stops-answering
         - alert: BluetoothRelayDown
           expr: bluetooth_relay_up == 0
           for: 5m
@@ -47,7 +60,9 @@ spec:
           annotations:
             summary: >-
               The relay on node {{ $labels.node }} does not answer. Pods there receive no input.
-            runbook: docs/how-to/alerts.md#bluetoothrelaydown
+            description: >-
+              Find the node's pod of the DaemonSet uinputrelay. Its events and its log say why.
+            runbook: docs/how-to/alerts.md#the-alerts
         - alert: BluetoothApiServerLost
           expr: bluetooth_api_server_up == 0
           for: 5m
@@ -57,7 +72,10 @@ spec:
             summary: >-
               The operator on node {{ $labels.node }} cannot use the API server, so it neither pairs,
               blocks nor unpairs controllers.
-            runbook: docs/how-to/alerts.md#bluetoothapiserverlost
+            description: >-
+              Running pods keep their controllers. To see the cause, run "bluetooth-operator doctor" in the
+              container operator of the operator's pod on that node.
+            runbook: docs/how-to/alerts.md#the-alerts
         - alert: BluetoothDriverNotRegistered
           expr: draplugin_registered{driver="bluetooth.liken.sh"} == 0
           for: 10m
@@ -67,7 +85,10 @@ spec:
             summary: >-
               The kubelet on node {{ $labels.node }} has not registered the Bluetooth driver.
               New pods with controllers do not start there.
-            runbook: docs/how-to/alerts.md#bluetoothdrivernotregistered
+            description: >-
+              The operator's log says what it is waiting for. Usually the kubelet uses another root folder
+              than the manifests expect, so install with the component for your kind of cluster.
+            runbook: docs/how-to/troubleshooting.md#the-pod-does-not-start
         - alert: BluetoothDevicesNotPublished
           expr: increase(draplugin_publish_failures_total{driver="bluetooth.liken.sh"}[15m]) > 5
           for: 5m
@@ -76,7 +97,11 @@ spec:
           annotations:
             summary: >-
               The operator on node {{ $labels.node }} cannot write its ResourceSlice: {{ $labels.cause }}.
-            runbook: docs/how-to/alerts.md#bluetoothdevicesnotpublished
+            description: >-
+              The scheduler uses old information about the controllers. The operator's log shows the error. If
+              it is Forbidden, restore the operator's permissions by repeating your installation with the same
+              options.
+            runbook: docs/how-to/alerts.md#the-alerts
         - alert: BluetoothTaintsDropped
           # On Kubernetes 1.34, taints have to stay off: docs/start/install.md.
           expr: bluetooth_device_taints_supported == 0 unless bluetooth_kubernetes_minor_version == 34
@@ -87,7 +112,10 @@ spec:
             summary: >-
               The API server discards device taints, so a pod can be scheduled with a controller
               that it cannot use.
-            runbook: docs/how-to/alerts.md#bluetoothtaintsdropped
+            description: >-
+              No pod is evicted either. Update Kubernetes to 1.36, or switch taints on as the manual
+              describes for 1.35.
+            runbook: docs/how-to/alerts.md#the-alerts
         - alert: BluetoothClaimRefused
           expr: increase(draplugin_claim_requests_total{driver="bluetooth.liken.sh", operation="prepare", result="error"}[5m]) > 0
           for: 10m
@@ -97,7 +125,10 @@ spec:
             summary: >-
               The operator on node {{ $labels.node }} keeps refusing a ResourceClaim, so the pod
               with that claim does not start.
-            runbook: docs/how-to/alerts.md#bluetoothclaimrefused
+            description: >-
+              Find the pod that stays in ContainerCreating. "kubectl describe pod" shows the cause in its
+              events.
+            runbook: docs/how-to/troubleshooting.md#the-pod-does-not-start
         - alert: BluetoothActionsFailing
           # A conflict is normal, unless the action never succeeds.
           expr: >-
@@ -110,7 +141,10 @@ spec:
           annotations:
             summary: >-
               The operator's action {{ $labels.action }} keeps failing on node {{ $labels.node }}.
-            runbook: docs/how-to/alerts.md#bluetoothactionsfailing
+            description: >-
+              The operator's log shows the error. The operator keeps retrying, and the errors of an overloaded
+              API server often end by themselves.
+            runbook: docs/how-to/alerts.md#the-alerts
         - alert: BluetoothPassesFailing
           expr: increase(bluetooth_pass_failures_total[15m]) > 0
           for: 5m
@@ -119,7 +153,10 @@ spec:
           annotations:
             summary: >-
               The operator on node {{ $labels.node }} has an internal error and no longer applies changes.
-            runbook: docs/how-to/alerts.md#bluetoothpassesfailing
+            description: >-
+              This is a bug. Save the traceback from the operator's log, delete its pod to start it again, and
+              report the traceback.
+            runbook: docs/how-to/alerts.md#the-alerts
         - alert: BluetoothBondUnusable
           expr: bluetooth_peripherals{condition=~"Bonded|BondStored", status="False", reason!="SavingBond"} > 0
           for: 10m
@@ -129,7 +166,10 @@ spec:
             summary: >-
               {{ $value }} controllers of node {{ $labels.node }} have a problem with their
               Bluetooth keys: {{ $labels.reason }}.
-            runbook: docs/how-to/alerts.md#bluetoothbondunusable
+            description: >-
+              "kubectl get peripherals" shows which controller it is, and the message of its condition says
+              what to do. Usually you have to pair it again.
+            runbook: docs/reference/devices.md#peripheral
         - alert: BluetoothInputNodeFailed
           expr: bluetooth_peripheral_failed_input_nodes > 0
           for: 5m
@@ -138,7 +178,10 @@ spec:
           annotations:
             summary: >-
               Pods do not receive all input of controller {{ $labels.peripheral }} on node {{ $labels.node }}.
-            runbook: docs/how-to/alerts.md#bluetoothinputnodefailed
+            description: >-
+              "kubectl describe peripheral" shows the error. If another process has grabbed the device, find
+              it with "sudo fuser -v /dev/input/event*" on the node, and stop it.
+            runbook: docs/how-to/alerts.md#the-alerts
         - alert: BluetoothControllerFlapping
           expr: max_over_time(bluetooth_peripheral_flapping[5m]) == 1
           for: 10m
@@ -147,7 +190,10 @@ spec:
           annotations:
             summary: >-
               Controller {{ $labels.peripheral }} keeps losing its connection to node {{ $labels.node }}.
-            runbook: docs/how-to/alerts.md#bluetoothcontrollerflapping
+            description: >-
+              Charge the controller, or move it closer to the radio. "kubectl describe peripheral" shows what
+              else can help.
+            runbook: docs/how-to/troubleshooting.md#the-controller-keeps-disconnecting
         - alert: BluetoothEventsLost
           expr: increase(bluetooth_peripheral_event_losses_total[10m]) > 5
           for: 5m
@@ -156,7 +202,10 @@ spec:
           annotations:
             summary: >-
               Node {{ $labels.node }} is too busy to read all input of controller {{ $labels.peripheral }}.
-            runbook: docs/how-to/alerts.md#bluetootheventslost
+            description: >-
+              The relay corrects the state of all buttons afterwards, but short presses can be lost. Give the
+              node less work, or raise the setting resources.relay.requests.cpu.
+            runbook: docs/how-to/alerts.md#the-alerts
         - alert: BluetoothBatteryLow
           expr: bluetooth_peripheral_last_battery_ratio and bluetooth_peripheral_battery_low == 1
           for: 5m
@@ -165,4 +214,7 @@ spec:
           annotations:
             summary: >-
               The battery of controller {{ $labels.peripheral }} is at {{ $value | humanizePercentage }}.
-            runbook: docs/how-to/alerts.md#bluetoothbatterylow
+            description: >-
+              Charge it. "kubectl bluetooth list" shows its name. The alert stays while the controller is off,
+              and ends when it reports that it is charging or has reached 20 %.
+            runbook: docs/how-to/power.md#batteries

@@ -127,11 +127,13 @@ def test_the_manual_lists_every_metric_and_no_other() -> None:
     assert used(table) == {name for name in histograms if not name.startswith("process_")}
 
 
-def test_every_alert_has_a_section_in_the_manual_and_links_to_it() -> None:
-    sections = re.findall(r"^## (\w+)$", (DOCS / "how-to/alerts.md").read_text(), re.MULTILINE)
-    assert sections == list(ALERTS)
-    for name, rule in ALERTS.items():
-        assert rule["annotations"]["runbook"] == f"docs/how-to/alerts.md#{name.lower()}"
+def test_every_alert_is_in_the_manual_and_says_what_to_do() -> None:
+    """tests/repository/test_links.py checks that the page and the heading of a runbook exist."""
+    listed = re.findall(r"^\| `(\w+)`", (DOCS / "how-to/alerts.md").read_text(), re.MULTILINE)
+    assert listed == list(ALERTS)
+    for rule in ALERTS.values():
+        assert rule["annotations"].keys() == {"summary", "description", "runbook"}
+        assert rule["annotations"]["runbook"].startswith("docs/")
 
 
 def test_the_port_of_the_metrics_is_the_one_that_prometheus_reads() -> None:

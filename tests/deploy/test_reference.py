@@ -1,4 +1,4 @@
-"""docs/reference has one page for each kind, with all fields of its schema."""
+"""docs/reference has one page for each kind, which is generated from its schema."""
 
 from __future__ import annotations
 

@@ -56,7 +56,7 @@ nav:
       - Share a controller, or decide who gets it: docs/how-to/sharing.md
       - Block, lend, unpair or rename a controller: docs/how-to/block.md
       - Pair from a phone, and manage its logins: docs/how-to/web.md
-      - Write a claim by hand: docs/how-to/single-pod.md
+      - Write a claim by hand: docs/reference/claims.md
   - Keep it running:
       - Troubleshooting: docs/how-to/troubleshooting.md
       - Back up, restore, or move to a new server: docs/how-to/backup.md
@@ -91,8 +91,6 @@ nav:
       - Decide who can use which controller: deploy/samples/rooms/README.md
   - Reference:
       - Devices, claims and conditions: docs/reference/devices.md
-      - What a claim gives a pod: docs/reference/claims.md
-      - What kubectl bluetooth use does: docs/reference/use.md
       - What disconnects all devices, and reboots: docs/reference/disconnects.md
       - Recover from rare accidents: docs/reference/recovery.md
       - Differences from the Go operator: docs/reference/go-operator.md

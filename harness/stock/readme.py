@@ -19,7 +19,7 @@ _LINES = {"press": "button 304 pressed", "release": "button 304 released"}
 def block(heading: str, language: str = "sh") -> str:
     """Return the first block in this language of the section whose heading starts so."""
     return pages.block(
-        "docs/how-to/single-pod.md" if heading == USE else "README.md", heading, language
+        "docs/reference/claims.md" if heading == USE else "README.md", heading, language
     )
 
 

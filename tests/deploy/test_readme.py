@@ -13,7 +13,7 @@ from .test_apply import DRY_RUN
 
 pytestmark = pytest.mark.api
 
-README = Path(__file__).parents[2] / "docs/how-to/single-pod.md"
+README = Path(__file__).parents[2] / "docs/reference/claims.md"
 
 
 def test_the_objects_in_the_readme_are_accepted(deployed: ControlPlane, tmp_path: Path) -> None:

@@ -451,7 +451,7 @@ def test_a_template_is_changed_in_the_way_that_the_manual_says(home, kubectl, tm
 
 
 def readme_claim():
-    claim, _ = yaml.safe_load_all(block("docs/how-to/single-pod.md", "Use it in a pod", "yaml"))
+    claim, _ = yaml.safe_load_all(block("docs/reference/claims.md", "Use it in a pod", "yaml"))
     return claim
 
 

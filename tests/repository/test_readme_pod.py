@@ -12,7 +12,7 @@ from .test_manual import read, yaml_objects
 
 
 def test_it_prints_buttons_and_neither_a_trembling_stick_nor_keys_that_type(tmp_path):
-    _, pod = yaml_objects(read(Path("docs/how-to/single-pod.md")))
+    _, pod = yaml_objects(read(Path("docs/reference/claims.md")))
     (script,) = pod["spec"]["containers"][0]["args"]
     subprocess.run(["busybox", "--install", "-s", tmp_path], check=True)
     os.mkfifo(tmp_path / "event0")

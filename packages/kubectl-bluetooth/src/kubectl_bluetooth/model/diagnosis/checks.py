@@ -318,7 +318,7 @@ def _device_files(cluster: Snapshot, program: Program) -> Iterator[Finding]:
             if command := use_again(program) if claim.name == OWN_CLAIM else "":
                 yield Finding("problem", f"{text} {needs}, which this command adds:", command)
             else:
-                remedy = "so create it again: docs/how-to/single-pod.md."
+                remedy = "so create it again: docs/reference/claims.md."
                 yield Finding("problem", f"{text} {needs}, {remedy}")
 
 

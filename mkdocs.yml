@@ -92,7 +92,6 @@ nav:
   - Reference:
       - Devices, claims and conditions: docs/reference/devices.md
       - What disconnects all devices, and reboots: docs/reference/disconnects.md
-      - Recover from rare accidents: docs/reference/recovery.md
       - Differences from the Go operator: docs/reference/go-operator.md
       - Which controllers work: docs/reference/controllers.md
       - Limits of files and values: docs/reference/limits.md
@@ -104,7 +103,6 @@ nav:
       - Glossary: docs/reference/glossary.md
   - How it works:
       - Architecture: docs/how-it-works/architecture.md
-      - Which key wins: docs/how-it-works/keys.md
       - Several nodes, and large clusters: docs/how-it-works/fleets.md
       - Threat model: docs/how-it-works/threat-model.md
       - Speed, memory and size: docs/how-it-works/performance.md

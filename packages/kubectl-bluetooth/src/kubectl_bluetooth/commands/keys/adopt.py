@@ -3,7 +3,7 @@
 A node can find a key that the cluster's Secrets lack, for example after the datastore was restored
 from a snapshot that is older than the pairing. If the node cannot tell whether that key is still
 valid, it saves the key in a separate Secret that is never loaded into bluetoothd. Such a held key
-waits for this command. See docs/how-it-works/keys.md.
+waits for this command. See docs/how-to/backup.md#held-keys.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
 """Decides which copy of a key is valid, and which bonds belong to the operator.
 
-The module `bond_states` contains the decision table, and docs/how-it-works/keys.md explains it.
+The module `bond_states` contains the decision table, and explains it.
 """

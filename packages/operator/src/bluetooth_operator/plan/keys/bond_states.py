@@ -19,7 +19,9 @@ that key. There are two proofs:
 * For a key that was never saved, the PairingRequest that made the key still exists.
 
 Without proof, the node holds the key: it saves the key in a separate Secret, and a user decides.
-`judge` contains the decision table, and docs/how-it-works/keys.md explains it for users.
+Besides a restore, that happens if the PairingRequest was deleted or the radio was moved just before
+the key was saved, or if a device was unpaired while its node was cut off and lost its Lease.
+`judge` contains the decision table, and `kinds.ledger` describes the node's own records.
 """
 
 from __future__ import annotations

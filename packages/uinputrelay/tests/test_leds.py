@@ -27,6 +27,13 @@ def test_each_model_shows_lights_in_its_own_way(snapshot, lights, texts):
     assert led_values(snapshot, Lights()) == {}
 
 
+@pytest.mark.parametrize("snapshot", [DUALSENSE, DUALSHOCK, SWITCH, XBOX])
+def test_a_gamepad_that_waits_has_every_light_off(snapshot):
+    values = led_values(snapshot, None)
+    assert values.keys() == led_values(snapshot, Lights(1, "#ff0040")).keys()
+    assert set(values.values()) <= {"0", "0 0 0"}
+
+
 @pytest.mark.parametrize(
     "lights",
     [{"player": 0}, {"player": 5}, {"player": True}, {"color": "ff0040"}, {"color": 7}, []],

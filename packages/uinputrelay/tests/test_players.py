@@ -71,27 +71,33 @@ class Store(DescriptorStore):
 
 
 class Relay:
-    """The part of the engine that calls ``Players``. A game has the gamepads of ``MODELS``."""
+    """The part of the engine that calls ``Players``. A game has the gamepads of ``models``."""
 
-    def __init__(self):
+    def __init__(self, models=MODELS, guests=""):
+        self.models = models
+        self.guests = guests
         self.now = 1000.0
         self.count = 0
         self.store = Store()
         self.wanted = {}
         self.cabled = set()
-        self.groups = (tuple(MODELS),)
-        self.devices = {name: NodePipe(AT_REST) for name in MODELS}
-        self.mirrors = {name: Mirror(State(axes=rest_positions(it))) for name, it in MODELS.items()}
+        self.groups = (tuple(models),)
+        self.devices = {
+            name: NodePipe(State(axes=rest_positions(it))) for name, it in models.items()
+        }
+        self.mirrors = {name: Mirror(State(axes=rest_positions(it))) for name, it in models.items()}
         self.connections = {}
         self.start()
 
     def start(self):
         """Start the relay, or a new one after a kill."""
-        self.nodes = {name: MirroredNode(MirrorId(name, "f"), it, 0) for name, it in MODELS.items()}
+        self.nodes = {
+            name: MirroredNode(MirrorId(name, "f"), it, 0) for name, it in self.models.items()
+        }
         for name, node in self.nodes.items():
             node.set_mirror(self.mirrors[name])
-            node.target = NodeTarget(types=None)
-            node.reserved = True
+            node.target = NodeTarget(types=None, guest=name in self.guests)
+            node.reserved = name not in self.guests
             node.input_node = self.connections.get(name)
         self.players = Players(self.nodes, self.store, lambda: self.now)
         self.update()
@@ -110,10 +116,10 @@ class Relay:
                 disconnected_by="device" if name == off else "",
                 wanted_seat=self.wanted.get(name, ""),
             )
-            for name in MODELS
+            for name in self.models
         )
         state = DesiredState(tuple(pads), player_groups=self.groups)
-        self.players.update(state, self.cabled.__contains__)
+        return self.players.update(state, self.cabled.__contains__)
 
     def want(self, **seats):
         self.wanted = seats
@@ -165,13 +171,16 @@ class Relay:
     def held(self):
         return {name: it.state().keys for name, it in self.mirrors.items() if it.state().keys}
 
+    def close(self):
+        for pipe in (*self.devices.values(), *self.mirrors.values()):
+            pipe.close()
+
 
 @pytest.fixture
 def relay():
     relay = Relay()
     yield relay
-    for pipe in (*relay.devices.values(), *relay.mirrors.values()):
-        pipe.close()
+    relay.close()
 
 
 @pytest.mark.parametrize("press", [TAP, PUSH], ids=["button", "stick"])

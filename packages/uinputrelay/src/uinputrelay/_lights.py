@@ -87,12 +87,15 @@ def _switch(lights: Lights) -> Values:
 class _Family(NamedTuple):
     shows: frozenset[str]
     values: Callable[[Lights], Values]
+    off: Values
 
 
-_DUALSENSE = _Family(frozenset({PLAYER, COLOR}), _dualsense)
-_DUALSHOCK = _Family(frozenset({PLAYER, COLOR}), _dualshock)
-_SWITCH = _Family(frozenset({PLAYER}), _switch)
-_DARK = _Family(frozenset(), lambda _: {})
+_DUALSENSE = _Family(
+    frozenset({PLAYER, COLOR}), _dualsense, _row("white", 5, ()) | {_DUALSENSE_BAR: "0 0 0"}
+)
+_DUALSHOCK = _Family(frozenset({PLAYER, COLOR}), _dualshock, _dualshock(Lights(color="#000000")))
+_SWITCH = _Family(frozenset({PLAYER}), _switch, _row("green", 4, ()))
+_DARK = _Family(frozenset(), lambda _: {}, {})
 # By vendor and product: drivers/hid/hid-ids.h.
 _FAMILIES: Mapping[tuple[int, int], _Family] = {
     **{(0x054C, product): _DUALSENSE for product in (0x0CE6, 0x0DF2)},
@@ -106,9 +109,13 @@ def shown_by(snapshot: Snapshot) -> frozenset[str]:
     return _FAMILIES.get((snapshot.vendor, snapshot.product), _DARK).shows
 
 
-def led_values(snapshot: Snapshot, lights: Lights) -> Values:
-    """Return the sysfs files and texts that make the snapshot's device show these lights."""
-    return _FAMILIES.get((snapshot.vendor, snapshot.product), _DARK).values(lights)
+def led_values(snapshot: Snapshot, lights: Lights | None) -> Values:
+    """Return the sysfs files and texts that make the snapshot's device show these lights.
+
+    None switches all its lights off.
+    """
+    family = _FAMILIES.get((snapshot.vendor, snapshot.product), _DARK)
+    return family.off if lights is None else family.values(lights)
 
 
 def restoring(file: str, text: str) -> str:

@@ -159,7 +159,7 @@ class DesiredState:
 
     Each of the ``player_groups`` lists the addresses of gamepads, from player 1, whose reserved
     mirrors only one program reads. With its first press, a gamepad takes the mirror of the first
-    free player of its group (see ``_engine.seating``).
+    free player of its group (see ``_engine.seating``). Guests stand at the end of their group.
     """
 
     peripherals: tuple[DesiredPeripheral, ...] = ()
@@ -281,11 +281,11 @@ class PeripheralState:
     that ``nodes`` may be incomplete. The relay waits for at most ten seconds. ``seat`` is the
     address of the gamepad whose mirror this one feeds, which can be its own. It is empty unless the
     gamepad can be exchanged with another of its group in ``DesiredState.player_groups``.
-    ``possible_seats`` are the gamepads whose mirrors it can feed, including itself, from the lowest
+    ``possible_seats`` are its present seat and the seats that it can take now, from the lowest
     player. They are empty if ``seat`` is. ``granted_seat`` repeats ``wanted_seat`` once the relay
-    has granted it, even if the gamepad has moved on since then. ``guest`` means that the
-    gamepad is in a group as a guest. When it turns false, the group gets none of its events any
-    more. A gamepad whose ``seat`` is a guest feeds no program.
+    has granted it, even if the gamepad has moved on since then. ``guest`` means that the gamepad is
+    in a group as a guest. When it turns false, the group gets none of its events any more. A
+    gamepad whose ``seat`` is a guest feeds no program.
     """
 
     address: str

@@ -264,6 +264,15 @@ class MirroredNode:
         except OSError as error:
             self.fail(error)
 
+    def await_next_press(self) -> None:
+        """Let the presses so far pass and forget them, and wait for the next press.
+
+        A failure sets ``error``.
+        """
+        self.await_press(False)
+        self.await_press(True)
+        self.take_press()
+
     def leave_seat(self) -> None:
         """Release all that the device holds on the mirror that it feeds, and stop its rumble.
 
@@ -288,20 +297,22 @@ class MirroredNode:
             self.fail(error)
 
     def _end_exchange(self) -> None:
-        """Return this node, and each node that has exchanged with it, to its own mirror.
+        """Return this node to its own mirror, and pass its seat on to the node that fed it.
 
-        This precedes the end of a mirror. Another node would otherwise write to its descriptor,
-        whose number the next mirror can get.
+        This precedes the end of a mirror. That node would otherwise write to its descriptor, whose
+        number the next mirror can get. No other node moves, so the other players notice nothing.
         """
-        exchanged: list[MirroredNode] = []
-        node = self
-        while node.seat is not node and node not in exchanged:
-            exchanged.append(node)
-            node = node.seat
-        for node in exchanged:
-            node.leave_seat()
-        for node in exchanged:
-            node.take_seat(node)
+        seat = self.seat
+        if seat is self:
+            return
+        exchanged = [self]
+        while exchanged[-1].seat not in exchanged:
+            exchanged.append(exchanged[-1].seat)
+        successor = exchanged[-1]
+        self.leave_seat()
+        successor.leave_seat()
+        self.take_seat(self)
+        successor.take_seat(seat)
 
     def lack_mirror(self, error: OSError) -> None:
         """Record in ``error`` why the mirror could not be created, and log the first failure."""
@@ -341,11 +352,12 @@ class MirroredNode:
     def pass_output(self) -> None:
         """Handle what programs write to the mirror.
 
-        Rumble is directed to the input node while it is desired. A mirror without force feedback
-        discards its queued output, such as LED events.
+        Rumble is directed to the input node while it is desired, but never from the mirror of a
+        guest. A mirror without force feedback discards its queued output, such as LED events.
         """
         if self.seat.rumble is not None:
-            self.seat.rumble.drive(self.input_node if self.target.rumble else None)
+            rumbles = self.target.rumble and not self.seat.target.guest
+            self.seat.rumble.drive(self.input_node if rumbles else None)
         elif self.seat.mirror is not None:
             self.seat.mirror.drain()
 

@@ -25,6 +25,8 @@ from .._snapshot import Snapshot
 
 # Seconds within which all known input nodes of a device appear after it has reconnected.
 RECONNECT_TIMEOUT = 2.0
+# The event types of buttons and sticks. No other type is forwarded for a guest.
+_LENT_TYPES = frozenset({codes.EV_SYN, codes.EV_KEY, codes.EV_ABS})
 
 
 @dataclass(frozen=True)
@@ -34,7 +36,7 @@ class NodeTarget:
     ``types`` are the event types to forward, or None for all. ``axes`` maps ABS_* codes to their
     fuzz and flat. With ``exclusive``, no other program receives the node's events. With ``rumble``,
     programs can move the motors of the device. With ``watched``, the relay detects whether a person
-    uses the device.
+    uses the device. ``guest`` is explained in ``DesiredPeripheral``.
     """
 
     types: frozenset[int] | None = frozenset()
@@ -42,6 +44,7 @@ class NodeTarget:
     exclusive: bool = False
     rumble: bool = False
     watched: bool = False
+    guest: bool = False
 
     @property
     def is_read(self) -> bool:
@@ -297,6 +300,9 @@ def _desired_nodes(
             continue
         if offers_rumble and peripheral.rumble and can_rumble(node.snapshot):
             target = replace(target, rumble=True)
+        if peripheral.guest:
+            types = _LENT_TYPES if target.types is None else target.types & _LENT_TYPES
+            target = replace(target, types=types, guest=True)
         target = replace(target, watched=peripheral.idle_timeout > 0)
         is_reserved = bool(reserved_minors(mirror_id, desired.reserved))
         yield mirror_id, replace(node, target=target, reserved=is_reserved, part_of=None)

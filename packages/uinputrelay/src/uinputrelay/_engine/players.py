@@ -13,11 +13,12 @@ from dataclasses import asdict, replace
 from .. import _checks as checks
 from .. import _formats
 from .._handover.store import DescriptorStore
+from .._lights import Lights
 from .._mirrors.layouts import family_of
 from .._mirrors.split import is_gamepad
 from .._model import MAX_ADDRESS, MAX_TEXT, DesiredPeripheral, DesiredState, MirrorId
 from .node import MirroredNode
-from .seating import PAUSE, REST, Gamepad, Player, seat
+from .seating import PAUSE, REST, Gamepad, Player, possible_seats, seat
 
 _log = logging.getLogger("uinputrelay")
 
@@ -44,6 +45,7 @@ class Players:
         # The gamepads outside the groups, so that a new group knows which of them have rested.
         self._singles: dict[str, Player] = {}
         self._seats: dict[str, tuple[str, ...]] = {}
+        self._guests: set[str] = set()
         try:
             self._players = read_players(store.take_data(_KEPT), clock())
         except (ValueError, RecursionError) as error:
@@ -57,32 +59,52 @@ class Players:
         """Return the gamepads whose mirrors this one can feed, from the lowest player."""
         return self._seats.get(address, ())
 
+    def is_guest(self, address: str) -> bool:
+        """Return whether a gamepad is in a group as a guest."""
+        return address in self._guests
+
+    def is_waiting(self, address: str) -> bool:
+        """Return whether a gamepad feeds the mirror of a guest, which no program reads."""
+        return self.is_guest(self.seat_of(address))
+
+    def lights(self, desired: DesiredState) -> dict[str, Lights | None]:
+        """Return the lights of each peripheral's seat, or None if they are off because it waits."""
+        lights = {peripheral.address: peripheral.lights for peripheral in desired.peripherals}
+        return {
+            address: None if self.is_waiting(address) else lights[self.seat_of(address) or address]
+            for address in lights
+        }
+
     def granted_seat_of(self, address: str) -> str:
         """Return the gamepad's ``wanted_seat`` if it has been granted, and otherwise ""."""
         player = self._players.get(address) or self._singles.get(address)
         return player.granted_seat if player else ""
 
-    def update(self, desired: DesiredState, is_on_cable: Callable[[str], bool]) -> None:
-        """Apply the rule. Call this before any event of a new input node is forwarded."""
+    def update(self, desired: DesiredState, is_on_cable: Callable[[str], bool]) -> bool:
+        """Apply the rule, and return whether a seat, a granted seat or a possible seat has changed.
+
+        Call this before any event of a new input node is forwarded.
+        """
         gamepads = self._gamepads()
-        claimed = {address: node for address, node in gamepads.items() if _is_claimed(node)}
         observed = {
             item.address: _observe(gamepads[item.address], item, is_on_cable(item.address))
             for item in desired.peripherals
             if item.address in gamepads
         }
         before = self._singles | self._players
+        choices = self._choices()
         now = self._clock()
         players: dict[str, Player] = {}
         self._seats = {}
-        for group in _families(desired, claimed):
-            addresses = tuple(node.address for node in group)
-            self._seats |= dict.fromkeys(addresses, addresses)
-            players |= seat([observed[address] for address in addresses], before, now)
+        for family in _families(desired, gamepads):
+            group = [observed[node.address] for node in family]
+            players |= seat(group, before, now)
+            for node in family:
+                self._seats[node.address] = possible_seats(group, players, node.address)
         self._singles = {}
         for address in observed.keys() - players.keys():
             single = seat([observed[address]], before, now)[address]
-            has_joined = single.has_joined and address in claimed
+            has_joined = single.has_joined and _is_claimed(gamepads[address])
             self._singles[address] = replace(single, has_joined=has_joined)
         seats = {gamepads[address]: gamepads[player.seat] for address, player in players.items()}
         moving = [node for node in self._nodes.values() if node.seat is not seats.get(node, node)]
@@ -95,13 +117,28 @@ class Players:
             self._store.keep_data(_KEPT, write_players(players))
         for node in moving:
             node.take_seat(seats.get(node, node))
+        self._guests = {address for address in players if observed[address].is_guest}
         for node in self._nodes.values():
             player = players[node.address] if node in seats else None
             node.await_press(bool(player and not (player.connection and player.has_joined)))
+        for node in seats:
+            is_waiting_guest = self.is_guest(node.address) and self.is_waiting(node.address)
+            if is_waiting_guest and (observed[node.address].was_pressed or node in moving):
+                node.await_next_press()
+        return choices != self._choices()
+
+    def _choices(self) -> dict[str, tuple[str, str, tuple[str, ...]]]:
+        return {
+            address: (player.seat, player.granted_seat, self.seats_for(address))
+            for address, player in (self._singles | self._players).items()
+        }
 
     def _gamepads(self) -> dict[str, MirroredNode]:
-        """Return the first node with the buttons and sticks of each gamepad, a claimed if any."""
-        nodes = sorted(self._nodes.values(), key=_is_claimed, reverse=True)
+        """Return the first node with the buttons and sticks of each gamepad.
+
+        A node that can take part in an exchange is preferred.
+        """
+        nodes = sorted(self._nodes.values(), key=_takes_part, reverse=True)
         return {
             node.address: node
             for node in reversed(nodes)
@@ -109,24 +146,44 @@ class Players:
         }
 
 
+def _takes_part(node: MirroredNode) -> bool:
+    return _is_claimed(node) or _is_lent(node)
+
+
 def _is_claimed(node: MirroredNode) -> bool:
-    """Return whether a node may take part in an exchange, which needs a reserved mirror.
+    """Return whether the mirror of a node may be a player, which needs a reservation.
 
     The relay replaces the mirror when its reservation ends, so no later program gets a mirror that
     another gamepad has fed.
     """
-    return node.mirror is not None and node.reserved and node.target.is_read
+    is_usable = node.mirror is not None and node.target.is_read
+    return is_usable and node.reserved and not node.target.guest
+
+
+def _is_lent(node: MirroredNode) -> bool:
+    """Return whether a node may play as a guest.
+
+    A reserved mirror belongs to another program, which must not get the events of this group.
+    """
+    is_usable = node.mirror is not None and node.target.is_read
+    return is_usable and node.target.guest and not node.reserved and not node.snapshot.can_type
 
 
 def _families(
     desired: DesiredState, gamepads: Mapping[str, MirroredNode]
 ) -> Iterator[list[MirroredNode]]:
-    """Split each group into gamepads that can feed each other's mirrors, and omit single ones."""
+    """Split each group into gamepads that can feed each other's mirrors.
+
+    Single gamepads are omitted, and so are guests that can feed no mirror of a claimed gamepad.
+    """
     for group in desired.player_groups:
         families: dict[Hashable, list[MirroredNode]] = {}
-        for node in (gamepads[address] for address in group if address in gamepads):
+        nodes = (gamepads[address] for address in group if address in gamepads)
+        for node in filter(_takes_part, nodes):
             families.setdefault(family_of(node.snapshot), []).append(node)
-        yield from (family for family in families.values() if len(family) > 1)
+        for family in families.values():
+            if len(family) > 1 and any(map(_is_claimed, family)):
+                yield family
 
 
 def _observe(node: MirroredNode, peripheral: DesiredPeripheral, is_on_cable: bool) -> Gamepad:
@@ -137,6 +194,7 @@ def _observe(node: MirroredNode, peripheral: DesiredPeripheral, is_on_cable: boo
         was_switched_off=peripheral.disconnected_by == _SWITCHED_OFF,
         is_on_cable=is_on_cable,
         wanted_seat=peripheral.wanted_seat,
+        is_guest=node.target.guest,
     )
 
 

@@ -294,8 +294,7 @@ class Engine:
         try:
             if error is not None:
                 raise error
-            if node.holds_press:
-                self._players.update(self._desired, self._cables.is_used)
+            if node.holds_press and self._players.update(self._desired, self._cables.is_used):
                 self._loop.schedule(IMMEDIATELY)  # for the rumble, the lights and the report
             node.forward_batch()
         except OSError as failure:
@@ -506,8 +505,7 @@ class Engine:
         self._resume_all()
 
     def _set_lights(self) -> None:
-        lights = {peripheral.address: peripheral.lights for peripheral in self._desired.peripherals}
-        lights = {address: lights[self._players.seat_of(address) or address] for address in lights}
+        lights = self._players.lights(self._desired)
         self._leds.update(
             {
                 folder_of(node.input_node): values
@@ -554,6 +552,7 @@ class Engine:
             seat=self._players.seat_of(peripheral.address),
             possible_seats=self._players.seats_for(peripheral.address),
             granted_seat=self._players.granted_seat_of(peripheral.address),
+            guest=self._players.is_guest(peripheral.address),
         )
 
     def _node_state(self, node: MirroredNode) -> NodeState:

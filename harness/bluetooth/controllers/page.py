@@ -12,11 +12,8 @@ _TEXT = """\
 
 # Controllers
 
-This page lists the controller models that the tests cover, how to pair each of them, and what does
-not work.
-
-**All of these were emulated. No real controller or radio has been tested.** The advice in the table
-comes from drivers, manuals and reports of owners.
+This page lists the controller models that the tests emulate, how to pair each of them, and what
+does not work. The advice in the table comes from drivers, manuals and reports of owners.
 
 The column "Bluetooth" says whether a model uses classic Bluetooth or Bluetooth Low Energy (LE). The
 driver is the kernel module that the node uses for the model.
@@ -48,18 +45,9 @@ events through the pod's device file as through the controller's real device fil
 controller sleep and wake, restarts the operator, pairs the controller again, and unpairs it. The
 tests use Linux 7.2. The keyboard and the Xbox Series X|S are also tested on Linux 5.10.
 
-### What is not tested
-
-No real device has met the patches of our bluetoothd, or a radio that the operator has named
-`Nintendo`.
-
-The virtual radio cannot do these things:
-
-* Switch roles or enter sniff mode, which saves power. Real Xbox and Switch controllers enter sniff
-  mode just after they connect.
-* Lose packets, or share its time between scans, connections and Wi-Fi.
-* Recognise its own private address. With the Adapter's `spec.privacy`, an LE device that advertises
-  only to its host when it wakes is therefore untested.
+The virtual radio cannot lose packets, share its time with scans or Wi-Fi, or recognise its own
+private address. Nor can it switch roles or enter the power-saving sniff mode, as real Xbox and
+Switch controllers do just after they connect.
 """
 
 

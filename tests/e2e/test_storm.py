@@ -1,8 +1,8 @@
 """Five gamepads connect, play and leave at random, while the relay and the operator are killed.
 
-Four of them play one game, and the fifth belongs to another pod. Each gamepad has a button of its
-own, so the output of the pods shows whose press has arrived where. The test prints its seed and its
-steps, and TEST_SEED repeats them.
+Four of them play one game, and the fifth belongs to another pod. In the second test, two of the four
+are guests. Each gamepad has a button of its own, so the output of the pods shows whose press has
+arrived where. Each test prints its seed and its steps, and TEST_SEED repeats them.
 """
 
 import asyncio
@@ -19,17 +19,19 @@ from draplugin.kube import PODS, RESOURCECLAIMS
 from evdev import ecodes
 from kubectl_bluetooth.model.claims.selection import Selection
 from kubectl_bluetooth.model.claims.template import devices_for
+from kubectl_bluetooth.model.kinds.claims import GUESTS, KEEP_ROOM
 
 from harness.bluetooth import inputs
 from harness.bluetooth.controllers import Modelled
 from harness.bluetooth.controllers.models import MODELS
-from harness.scenario.scenario import DOMAIN, ControllerModel, Scenario
+from harness.scenario.scenario import DOMAIN, ControllerModel, Scenario, condition
 from harness.scenario.waiting import until
 from harness.seeds import seed
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long("switched-on"), pytest.mark.timeout(1800)]
 
 STEPS = 120
+STEPS_WITH_GUESTS = 60
 WISH = f"{DOMAIN}/player"
 # For each model: its button, the field of its report for that button, and the value of the field.
 BUTTONS = {
@@ -54,6 +56,7 @@ class Pad:
 
     model: str
     scenario: Scenario
+    pod: str
     sent: list[int] = field(default_factory=list)
     checked: int = 0
     # The mirror that it has to feed, or None if its next press may choose one.
@@ -83,13 +86,16 @@ class Storm:
     def __init__(self, system, pads):
         self.system = system
         self.pads = pads
-        self.players = [pad for pad in pads if pad.model != NEIGHBOUR]
         self.dice = random.Random(seed())
         self.pods = {}
         # The player number of each mirror of the game.
         self.numbers = {}
         # How many more steps the operator stays dead.
         self.steps_without_operator = 0
+
+    @property
+    def players(self):
+        return [pad for pad in self.pads if pad.pod == "game"]
 
     async def read(self):
         """Return for each button what the pods have read: the pod, the mirror and the value."""
@@ -120,7 +126,7 @@ class Storm:
             events = found[BUTTONS[pad.model][0]]
             assert [value for _, _, value in events] == pad.sent, f"{pad.model}: lost or doubled"
             for pod, path, _ in events[pad.checked :]:
-                assert pod == ("game" if pad in self.players else "neighbour"), pad.model
+                assert pod == pad.pod, pad.model
                 assert pad.mirror in (None, path), f"{pad.model} has changed its player"
                 pad.mirror = path
             pad.checked = len(events)
@@ -271,6 +277,26 @@ class Storm:
         await scenario.wait_for_output("the mirrors", lambda it: len(it) >= gamepads, name)
         self.pods[name] = scenario
 
+    async def start_own_pod(self, pad):
+        claim = pad.scenario.claim_manifest({"wakePress": False}, pad.pod)
+        await self.start_pod(pad.pod, pad.scenario, claim, 1)
+
+    async def start_game(self, annotations):
+        scenario = self.players[0].scenario
+        claim = scenario.claim_manifest(name="game")
+        claim["metadata"]["annotations"] = annotations
+        claim["spec"]["devices"] = devices_for(Selection(players=4))
+        await self.start_pod("game", scenario, claim, 4)
+
+    async def join(self, pad):
+        """Press a gamepad of the game for the first time, and learn the number of its mirror."""
+        await self.press(pad)
+        await self.check()
+        peripheral = await pad.scenario.wait_for(
+            "a player", PERIPHERALS, pad.scenario.name, lambda it: it["status"].get("player")
+        )
+        self.numbers[pad.mirror] = peripheral["status"]["player"]
+
 
 async def paired(stack, system, client, namespace, name):
     controller = await stack.enter_async_context(Modelled(system.logs, name))
@@ -279,7 +305,7 @@ async def paired(stack, system, client, namespace, name):
     await scenario.pair(name)
     await scenario.wait_until_stored()
     await client.delete(PAIRINGREQUESTS, name, namespace)
-    return Pad(name, scenario)
+    return Pad(name, scenario, "neighbour" if name == NEIGHBOUR else "game")
 
 
 async def test_each_press_reaches_its_own_pod_and_player_exactly_once(system, client, namespace):
@@ -288,19 +314,10 @@ async def test_each_press_reaches_its_own_pod_and_player_exactly_once(system, cl
         pads = [await paired(stack, system, client, namespace, name) for name in BUTTONS]
         storm = Storm(system, pads)
         first = pads[0].scenario
-        neighbour = pads[-1].scenario
-        claim = neighbour.claim_manifest({"wakePress": False}, "neighbour")
-        await storm.start_pod("neighbour", neighbour, claim, 1)
-        claim = first.claim_manifest(name="game")
-        claim["spec"]["devices"] = devices_for(Selection(players=4))
-        await storm.start_pod("game", first, claim, 4)
+        await storm.start_own_pod(pads[-1])
+        await storm.start_game({})
         for pad in storm.players:
-            await storm.press(pad)
-            await storm.check()
-            peripheral = await pad.scenario.wait_for(
-                "a player", PERIPHERALS, pad.scenario.name, lambda it: it["status"].get("player")
-            )
-            storm.numbers[pad.mirror] = peripheral["status"]["player"]
+            await storm.join(pad)
 
         for _ in range(STEPS):
             await storm.step()
@@ -319,4 +336,47 @@ async def test_each_press_reaches_its_own_pod_and_player_exactly_once(system, cl
         await client.patch(PERIPHERALS, first.name, {"spec": {"trusted": False}})
         await first.wait_for_device("the block", lambda it: "unavailable" in it["attributes"])
         await storm.press(pads[2])
+        await storm.check()
+
+
+async def test_guests_keep_their_players_until_a_claim_takes_them(system, client, namespace):
+    """The game has room for all four gamepads, so each press has to arrive, as without guests."""
+    print(f"TEST_SEED={seed()}", flush=True)
+    async with AsyncExitStack() as stack:
+        claimed = ("dualsense", "dualshock", NEIGHBOUR)
+        pads = [await paired(stack, system, client, namespace, name) for name in claimed]
+        storm = Storm(system, pads)
+        await storm.start_own_pod(pads[-1])
+        await storm.start_game({GUESTS: "pad", KEEP_ROOM: "pad"})
+        for pad in storm.players:
+            await storm.join(pad)
+        for name in ("8bitdo", "xbox-series"):
+            guest = await paired(stack, system, client, namespace, name)
+            await guest.scenario.wait_for(
+                "the loan",
+                PERIPHERALS,
+                guest.scenario.name,
+                lambda it: condition(it, "Guest").get("reason") == "Ready",
+            )
+            storm.pads.append(guest)
+            await storm.join(guest)
+        assert sorted(storm.numbers.values()) == [1, 2, 3, 4]
+
+        for _ in range(STEPS_WITH_GUESTS):
+            await storm.step()
+
+        # A pod claims a guest that plays. From then on only that pod reads it.
+        await storm.start_operator()
+        if not guest.is_on:
+            await storm.wake(guest)
+        await storm.press(guest)
+        if guest.is_down:
+            await guest.toggle()
+        await storm.check()
+        guest.pod = "owner"
+        guest.mirror = None
+        await storm.start_own_pod(guest)
+        for pad in storm.pads:
+            if pad.is_on:
+                await storm.press(pad)
         await storm.check()

@@ -136,7 +136,8 @@ class ScriptedServer:
         certificate = request.get_extra_info("peercert") or {}
         self.client_names += [value for ((_, value),) in certificate.get("subject", ())]
         text = await request.text()
-        self.bodies.append(json.loads(text) if text else None)
+        is_form = request.content_type == "application/x-www-form-urlencoded"
+        self.bodies.append(text if is_form else json.loads(text or "null"))
         script = self._scripts.get(_key(request))
         if not script:
             return await status(404, "NotFound", f"{_key(request)} does not exist")(request)

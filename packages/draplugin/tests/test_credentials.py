@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import asyncio
 import datetime
 import ipaddress
 import json
 import ssl
+import subprocess
 import sys
 from collections.abc import AsyncIterator
 from dataclasses import dataclass
@@ -315,19 +317,34 @@ async def test_without_a_pod_and_a_kubeconfig_connect_says_what_is_missing(
     monkeypatch.delenv("KUBERNETES_SERVICE_HOST", raising=False)
     with pytest.raises(NotConfigured, match=r"KUBERNETES_SERVICE_HOST.*not set.*kube-config"):
         await Api.connect()
-    with pytest.raises(NotConfigured, match="kube-config"):
+    with pytest.raises(NotConfigured, match="missing: No such file"):
         await Api.connect(tmp_path / "missing")
 
 
-async def test_without_the_package_kubernetes_a_kubeconfig_is_read(
-    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+async def test_without_the_package_kubernetes_connect_says_what_to_install(
+    kubeconfig: KubeconfigFile, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The images of this repository do not contain it."""
-    monkeypatch.delitem(sys.modules, "draplugin.kube._kubeconfig", raising=False)
-    monkeypatch.setitem(sys.modules, "kubernetes.aio.client.configuration", None)
-    (tmp_path / "kubeconfig").write_text(
-        "current-context: c\ncontexts: [{name: c, context: {cluster: k, namespace: play}}]\n"
-        "clusters: [{name: k, cluster: {server: 'https://localhost'}}]"
-    )
-    async with await Api.connect(tmp_path / "kubeconfig") as api:
-        assert api.namespace == "play"
+    monkeypatch.delitem(sys.modules, "draplugin.kube._official_loader", raising=False)
+    monkeypatch.setitem(sys.modules, "kubernetes.client", None)
+    with pytest.raises(NotConfigured, match="pip install kubernetes"):
+        await Api.connect(kubeconfig.with_user(token="secret"))
+
+
+async def test_a_pod_does_not_import_the_package_kubernetes(
+    pod: Pod, tls_server: ScriptedServer
+) -> None:
+    code = """if True:
+        import asyncio, pathlib, sys
+        from draplugin.kube import NODES, Api, _serviceaccount
+
+        async def main():
+            async with await Api.connect() as api:
+                await api.get(NODES, "n")
+
+        _serviceaccount.MOUNT = pathlib.Path(sys.argv[1])
+        asyncio.run(main())
+        sys.exit("kubernetes" in sys.modules)
+    """
+    await asyncio.to_thread(subprocess.run, [sys.executable, "-c", code, pod.mount], check=True)
+    assert tokens(tls_server) == ["Bearer first"]

@@ -8,7 +8,7 @@ import sys
 from contextlib import asynccontextmanager, suppress
 
 import pytest
-from draplugin.kube import NODES, Api, ApiError, NotConfigured, _proxies
+from draplugin.kube import NODES, Api, ApiError, NotConfigured
 
 from .scripted import ScriptedServer
 from .test_credentials import FOUND, NODE, Authority, server_context
@@ -58,10 +58,10 @@ USERS = {
     "token file with a newline": {"tokenFile": "token"},
     "token file and token": {"tokenFile": "token", "token": "other"},
     "missing token file": {"tokenFile": "missing"},
-    "missing token file and token": {"tokenFile": "missing", "token": "other"},
     "token with a newline": {"token": f"{TOKEN}\nX: y"},
     "token of a wrong type": {"token": 5},
     "password": {"username": "u", "password": "p"},
+    "name without a password": {"username": "u"},
     "password and token": {"username": "u", "password": "p", "token": TOKEN},
     "certificate": CERTIFICATE,
     "certificate as data": {f"{name}-data": data(PAIR) for name in CERTIFICATE},
@@ -78,6 +78,7 @@ USERS = {
         "as-user-extra": {"a.io/b": ["c", "d"]},
     },
     "groups without as": {"token": TOKEN, "as-groups": ["a"]},
+    "one group without a list": {"token": TOKEN, "as": "bob", "as-groups": "ab"},
     "plugin": plugin(prints(token=TOKEN)),
     "plugin with variables": plugin(prints(token="$A"), env=[{"name": "A", "value": "b"}]),
     "plugin with the cluster": plugin(
@@ -88,14 +89,17 @@ USERS = {
     "plugin with a certificate": plugin(
         prints(clientCertificateData=PAIR, clientKeyData=PAIR).replace("<<E", "<<'E'")
     ),
+    "plugin with a certificate and a token": plugin(
+        prints(token=TOKEN, clientCertificateData=PAIR, clientKeyData=PAIR).replace("<<E", "<<'E'")
+    ),
+    "plugin and certificate": {**plugin(prints(token=TOKEN)), **CERTIFICATE},
+    "plugin and password": {**plugin(prints(token=TOKEN)), "username": "u", "password": "p"},
     "plugin and token": {**plugin("exit 1"), "token": TOKEN},
     "plugin that fails": plugin(prints(token=TOKEN) + "\nexit 1"),
     "plugin that is missing": plugin("", command="./missing"),
     "plugin that prints text": plugin(f"echo {TOKEN}"),
     "plugin that prints no token": plugin(prints()),
     "plugin of another version": plugin(prints(V1 + "beta1", token=TOKEN)),
-    "plugin without a mode": plugin(prints(token=TOKEN), interactiveMode=None),
-    "plugin that needs a terminal": plugin(prints(token=TOKEN), interactiveMode="Always"),
     "oidc": {"auth-provider": {"name": "oidc", "config": {**OIDC, "id-token": FUTURE}}},
     "expired oidc": {"auth-provider": {"name": "oidc", "config": {**OIDC, "id-token": PAST}}},
     "removed provider": {"auth-provider": {"name": "gcp"}},
@@ -124,7 +128,7 @@ CASES = {
     "the first that is set": [config(**{"current-context": ""}), WORK],
     "the first entry of a name": [config(), config({"token": "work"}, server="SECOND")],
     "entries of other files": [{"current-context": "work"}, config(), WORK],
-    "an empty and a missing file": ["", None, config()],
+    "a missing file": [None, config()],
     "a broken file": [config(), f"users: [{{token: {TOKEN}"],
     "an unknown context": [config(**{"current-context": "other"})],
     "a name twice": [config(users=config()["users"] * 2)],
@@ -230,24 +234,3 @@ async def test_a_context_has_its_namespace_and_is_named(tmp_path, monkeypatch):
             assert api.namespace == namespace
             assert context in api.origin
             assert f"localhost:{port}" in api.origin
-
-
-@pytest.mark.parametrize(
-    ("server", "exceptions", "is_direct"),
-    [
-        ("https://k8s.example.com", "", False),
-        ("https://k8s.example.com", "other, Example.com", True),
-        ("https://k8s.example.com", "ample.com", False),
-        ("https://example.com", ".example.com", False),
-        ("https://k8s.example.com", "*.example.com", True),
-        ("https://k8s.example.com:6443", "example.com:443", False),
-        ("https://k8s.example.com", "*", True),
-        ("https://10.0.0.7:6443", "10.0.0.0/8", True),
-        ("https://[fd00::1]:6443", "[fd00::1]:6443", True),
-        ("https://127.0.0.2", "", True),
-        ("http://k8s.example.com", "", True),
-    ],
-)
-def test_the_proxy_of_the_environment_has_the_exceptions_of_go(server, exceptions, is_direct):
-    found = _proxies.from_environment(server, {"https_proxy": "proxy:3128", "NO_PROXY": exceptions})
-    assert found == (None if is_direct else "http://proxy:3128")

@@ -1,8 +1,11 @@
 """Credentials go only to the server that the kubeconfig names and its authority vouches for."""
 
-import io
+import asyncio
 import json
+import logging
+import os
 import sys
+import tempfile
 import time
 from types import SimpleNamespace
 
@@ -21,8 +24,8 @@ from .test_kubeconfig_as_kubectl import (
     NO_FILE,
     OIDC,
     PAIR,
+    PAST,
     TOKEN,
-    V1,
     WORK,
     config,
     data,
@@ -40,8 +43,9 @@ KEY = PAIR.partition("PRIVATE KEY-----\n")[2][:40]
 def saved(tmp_path, monkeypatch):
     """Return a function that saves kubeconfigs, and returns their list for KUBECONFIG."""
     monkeypatch.setenv("HOME", str(tmp_path))
-    for name in ("KUBERC", "KUBECTL_KUBERC", "KUBECONFIG", "https_proxy", "HTTPS_PROXY"):
-        monkeypatch.delenv(name, raising=False)
+    for name in list(os.environ):
+        if name == "KUBECONFIG" or name.lower().endswith("_proxy"):
+            monkeypatch.delenv(name)
     monkeypatch.setattr(sys, "stdin", None)
 
     def save(*configs, url="https://127.0.0.1:1"):
@@ -150,17 +154,21 @@ async def test_credentials_are_not_used_after_their_end(saved, monkeypatch, user
             "client-certificate": "ca.pem",
             "client-key-data": data(PAIR[PAIR.index("-----BEGIN PRI") :]),
         },
-        {"auth-provider": {"name": "gcp", "config": {**OIDC, "id-token": FUTURE}}},
+        {"auth-provider": {"name": "azure", "config": {**OIDC, "id-token": FUTURE}}},
+        {"auth-provider": {"name": "oidc", "config": {**OIDC, "id-token": TOKEN}}},
+        {"auth-provider": {"name": "oidc", "config": {"refresh-token": TOKEN}}},
+        plugin(prints(token="a"), env=[{"value": TOKEN}]),
+        plugin(prints(token=TOKEN) + "\nexit 1"),
+        plugin(f"echo {TOKEN}"),
         plugin(prints(token=TOKEN, clientKeyData="half")),
         plugin(prints(token=TOKEN, expirationTimestamp=TOKEN)),
-        plugin(prints("v2", token=TOKEN), apiVersion="v2"),
     ],
 )
-async def test_unusable_credentials_are_refused_without_quoting_them(saved, user):
+async def test_unusable_credentials_are_refused_without_quoting_them(saved, user, caplog, capfd):
     with pytest.raises(NotConfigured) as refused:
         await Kubeconfig(saved(config(user))).endpoint()
     error = refused.value
-    assert TOKEN not in str(error)
+    assert TOKEN not in str([error, caplog.text, capfd.readouterr()])
     assert KEY not in str(error)
     assert error.__cause__ is None
     assert error.__context__ is None or error.__suppress_context__
@@ -171,75 +179,101 @@ async def test_no_secret_is_in_a_repr(saved):
     assert TOKEN not in repr([await source.endpoint(), source.context])
 
 
-def allowing(*entries):
-    return {"credentialPluginPolicy": "Allowlist", "credentialPluginAllowlist": list(entries)}
+async def test_a_plugin_that_fails_is_an_error_and_its_advice_is_shown(saved, capfd):
+    with pytest.raises(NotConfigured, match="the credential plugin sh has failed"):
+        await Api.connect(saved(config(plugin("echo please log in >&2; exit 1"))))
+    assert "please log in" in capfd.readouterr().err
 
 
-DENY = {"credentialPluginPolicy": "DenyAll"}
-
-
-@pytest.mark.parametrize(
-    ("preferences", "variables", "is_run"),
-    [
-        ({}, {}, True),
-        (DENY, {}, False),
-        (DENY, {"KUBERC": "off"}, True),
-        (DENY, {"KUBECTL_KUBERC": "false"}, True),
-        (DENY, {"KUBERC": "/nonexistent"}, True),
-        ({"credentialPluginPolicy": "OfALaterRelease"}, {}, False),
-        (allowing({"command": "sh"}) | DENY, {}, False),
-        (allowing({"command": "sh"}), {}, True),
-        (allowing({"name": "sh"}), {}, True),
-        (allowing({"command": "env"}, {"command": "missing"}, {}), {}, False),
-    ],
-)
-async def test_kuberc_decides_whether_a_plugin_is_run(
-    saved, tmp_path, monkeypatch, preferences, variables, is_run
-):
-    (tmp_path / ".kube").mkdir()
-    (tmp_path / ".kube/kuberc").write_text(json.dumps({"kind": "Preference"} | preferences))
-    for name, value in variables.items():
-        monkeypatch.setenv(name, value)
-    source = Kubeconfig(saved(config(plugin(f"touch {tmp_path}/ran; {prints(token=TOKEN)}"))))
-    if is_run:
+async def test_an_expired_credential_is_not_replaced_by_none(saved, tmp_path):
+    once = f"mkdir {tmp_path}/ran || exit 1\n"
+    script = once + prints(token=TOKEN, expirationTimestamp="2001-01-01T00:00:00Z")
+    source = Kubeconfig(saved(config(plugin(script))))
+    await source.endpoint()
+    with pytest.raises(NotConfigured, match="has failed"):
         await source.endpoint()
-    else:
-        with pytest.raises(NotConfigured, match="does not allow"):
-            await source.endpoint()
-    assert (tmp_path / "ran").exists() is is_run
 
 
-class Terminal(io.StringIO):
-    def isatty(self):
-        return True
+async def test_simultaneous_requests_run_a_plugin_once(saved, tmp_path):
+    source = Kubeconfig(saved(config(plugin(f"echo >>{tmp_path}/runs; {prints(token=TOKEN)}"))))
+    await asyncio.gather(source.endpoint(), source.endpoint())
+    assert (tmp_path / "runs").read_text() == "\n"
 
 
 @pytest.mark.parametrize(
-    ("settings", "stdin", "spec"),
+    ("content", "message"),
     [
-        ({}, Terminal(), {"interactive": False}),
-        ({"interactiveMode": "IfAvailable"}, io.StringIO(), {"interactive": False}),
-        ({"interactiveMode": "IfAvailable"}, Terminal(), {"interactive": True}),
-        ({"interactiveMode": "Always"}, Terminal(), {"interactive": True}),
-        (
-            {"provideClusterInfo": True},
-            None,
-            {
-                "interactive": False,
-                "cluster": {
-                    "server": "https://127.0.0.1:1",
-                    "certificate-authority-data": data(AUTHORITY.pem),
-                    "config": None,
-                },
-            },
-        ),
+        (config(users=[]), "it has no user 'home'"),
+        (config(cluster={"certificate-authority": os.devnull}), "certificate-authority is empty"),
+        (config({"tokenFile": "missing", "token": TOKEN}), "missing: No such file"),
+        ("", "0 is empty"),
+        (f"users:\n- user: {{token: {TOKEN}", "0:2: this is not one valid YAML document"),
+        ("a\0", "0 is not a text file in UTF-8"),
+        ("- 1", "0 has no lists of clusters, contexts and users"),
     ],
 )
-async def test_a_plugin_gets_the_terminal_and_the_cluster_only_if_it_may(
-    saved, tmp_path, monkeypatch, settings, stdin, spec
+async def test_an_error_names_its_cause(saved, content, message):
+    with pytest.raises(NotConfigured, match=message) as refused:
+        await Api.connect(saved(content))
+    assert TOKEN not in str(refused.value)
+
+
+async def test_a_key_is_found_beside_the_file_of_its_user(saved, tmp_path):
+    (tmp_path / "pair.pem").write_text(AUTHORITY.issue("bob"))
+    (tmp_path / "users").write_text(json.dumps({"users": config(CERTIFICATE)["users"]}))
+    async with ScriptedServer(server_context(AUTHORITY, tmp_path)) as server:
+        server.on("GET", NODE, FOUND)
+        path = saved(config(users=[]), url=server.url)
+        assert await is_answered(Api.connect(f"{path}{os.pathsep}{tmp_path}/users"))
+    assert server.client_names == ["bob"]
+
+
+async def test_no_key_stays_in_a_temporary_file(saved, tmp_path, monkeypatch):
+    (tmp_path / "temporary").mkdir()
+    monkeypatch.setattr(tempfile, "tempdir", str(tmp_path / "temporary"))
+    user = {"token": TOKEN, **{f"{name}-data": data(PAIR) for name in CERTIFICATE}}
+    async with await Api.connect(saved(config(user))):
+        assert list((tmp_path / "temporary").iterdir()) == []
+
+
+@pytest.mark.parametrize(
+    ("server", "cluster", "exceptions", "proxy"),
+    [
+        ("https://k8s.example.com", {}, "", "http://proxy:3128"),
+        ("https://k8s.example.com", {}, "other, Example.com", None),
+        ("https://10.0.0.7:6443", {}, "10.0.0.0/8", None),
+        ("https://127.0.0.2", {}, "", None),
+        ("https://localhost:6443", {}, "", None),
+        ("http://k8s.example.com", {}, "", None),
+        ("https://localhost", {"proxy-url": "socks5://own:1"}, "*", "socks5://own:1"),
+    ],
+)
+async def test_the_exceptions_apply_only_to_the_proxy_of_the_environment(
+    saved, monkeypatch, server, cluster, exceptions, proxy
 ):
-    monkeypatch.setattr(sys, "stdin", stdin)
-    script = f'echo "$KUBERNETES_EXEC_INFO" >{tmp_path}/info; {prints(token=TOKEN)}'
-    await Kubeconfig(saved(config(plugin(script, **settings)))).endpoint()
-    info = json.loads((tmp_path / "info").read_text())
-    assert (info["apiVersion"], info["spec"]) == (V1, spec)
+    monkeypatch.setenv("https_proxy", "proxy:3128")
+    monkeypatch.setenv("NO_PROXY", exceptions)
+    assert (await Kubeconfig(saved(config(cluster=cluster), url=server)).endpoint()).proxy == proxy
+
+
+@pytest.mark.parametrize("is_trusted", [True, False])
+async def test_an_id_token_is_renewed_only_by_a_trusted_issuer(saved, tmp_path, caplog, is_trusted):
+    answer = {"id_token": FUTURE, "access_token": TOKEN, "refresh_token": TOKEN}
+    caplog.set_level(logging.DEBUG)
+    settings = {**OIDC, "id-token": PAST, "refresh-token": TOKEN}
+    if is_trusted:
+        settings["idp-certificate-authority-data"] = data(AUTHORITY.pem)
+    async with ScriptedServer(server_context(AUTHORITY, tmp_path)) as issuer:
+        issuer.set_object(
+            "/.well-known/openid-configuration", {"token_endpoint": f"{issuer.url}/token"}
+        )
+        issuer.on("POST", "/token", json_reply(answer))
+        user = {"auth-provider": {"name": "oidc", "config": settings}}
+        source = Kubeconfig(saved(config(user), url=issuer.url))
+        if is_trusted:
+            assert (await source.endpoint()).authorization == f"Bearer {FUTURE}"
+        else:
+            with pytest.raises(NotConfigured, match="log in again"):
+                await source.endpoint()
+            assert issuer.requests == []
+    assert TOKEN not in caplog.text

@@ -14,7 +14,7 @@ from draplugin.api._versions import GROUP
 from draplugin.cel import Version
 from draplugin.cel._environment import NEWEST
 from draplugin.kube import Api, ApiError, Forbidden, NotConfigured, NotFound, Resource
-from draplugin.kube._config_files import paths
+from draplugin.kube._kubeconfig import paths
 
 from .common import UsageError, clean
 

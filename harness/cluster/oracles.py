@@ -62,7 +62,7 @@ def start_old(log: Log = to_stderr) -> ApiServer:
 
     The context manager stops it.
     """
-    return _start(_old_binaries(log), Options(_OLD_GATES, _OLD_APIS), log)
+    return _start(old_binaries(log), Options(_OLD_GATES, _OLD_APIS), log)
 
 
 def _start(binaries: Path, options: Options, log: Log) -> ApiServer:
@@ -76,7 +76,8 @@ def _start(binaries: Path, options: Options, log: Log) -> ApiServer:
     return server
 
 
-def _old_binaries(log: Log) -> Path:
+def old_binaries(log: Log = to_stderr) -> Path:
+    """Return the folder with the API server of 1.31; compile it if it is not cached."""
     source = _HERE / "apiserver131"
     newer = build.binaries(log)
     version = build.kubernetes_version((source / "go.mod").read_text())

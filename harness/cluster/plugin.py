@@ -9,13 +9,14 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import pytest
 
 from harness import tiers
-from harness.cluster.binaries import build, others, packaged
+from harness.cluster.binaries import build, others, packaged, untested
 from harness.cluster.client import ApiClient
 from harness.cluster.kubectl import Kubectl
 from harness.cluster.node import images, store
@@ -26,8 +27,10 @@ from harness.vm import IN_GUEST
 from harness.vm.disk import Disk
 from harness.vm.hooks import GuestPreparation
 from harness.waiting import wait_until
+from tools.dev.lab import NO_COMPILE
 from tools.images import build as product_images
 from tools.images import earlier
+from tools.progress import to_stderr
 
 if TYPE_CHECKING:
     from harness.cluster.controlplane import ControlPlane
@@ -84,6 +87,17 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--without-device-taints", action="store_true", help="switch their gate off")
 
 
+def pytest_configure() -> None:
+    """Let a plain `pytest` choose its Kubernetes as `./dev test` does."""
+    if _is_plain_pytest():
+        os.environ[NO_COMPILE] = "1"
+
+
+def _is_plain_pytest() -> bool:
+    """Return whether pytest runs outside of nox. For a session of nox, `./dev` chooses."""
+    return "NOX_CURRENT_SESSION" not in os.environ
+
+
 def binaries(config: pytest.Config) -> Path:
     """Return the folder with the Kubernetes of this test run; see `--kubernetes`."""
     release = config.getoption("kubernetes")
@@ -108,10 +122,19 @@ def chosen(config: pytest.Config) -> dict[str, Any]:
 
 
 def pytest_collection_finish(session: pytest.Session) -> None:
-    """Get Kubernetes before the first test, whose timeout is too short for compiling it."""
-    needed = any(item.get_closest_marker(name) for item in session.items for name in _TIMEOUTS)
-    if needed and not IN_GUEST and not session.config.getoption("collectonly"):
-        binaries(session.config)
+    """Get Kubernetes before the first test, which would hide the progress and time out."""
+    config = session.config
+    if IN_GUEST or config.getoption("collectonly"):
+        return
+    markers = {marker.name for item in session.items for marker in item.iter_markers()}
+    if not markers.isdisjoint(_TIMEOUTS):
+        binaries(config)
+        if _is_plain_pytest() and not config.getoption("kubernetes") and (text := untested.text()):
+            config.add_cleanup(partial(to_stderr, text))
+    if "oracles" in markers:
+        from harness.cluster import oracles
+
+        oracles.old_binaries()
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:

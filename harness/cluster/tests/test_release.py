@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import io
+import os
 import re
 import subprocess
 import tarfile
@@ -14,6 +15,7 @@ from pathlib import Path
 
 import pytest
 
+from harness.cluster import plugin
 from harness.cluster.binaries import build, packaged, release, untested
 from harness.cluster.binaries.release import Archive, UnavailableError
 from tools.dev.lab import NO_COMPILE
@@ -198,6 +200,19 @@ def test_the_quick_tier_compiles_nothing_and_says_what_that_leaves_untested(avai
     newest = build.binaries()
     monkeypatch.setenv(NO_COMPILE, "1")
     assert (build.binaries(), untested.text()) == (newest, "")
+
+
+@pytest.mark.parametrize(("session", "taken"), [(None, "packaged"), ("api", "compiled")])
+def test_a_plain_pytest_compiles_as_little_as_the_quick_tier(
+    available, monkeypatch, session, taken
+):
+    available(official=False, conda=True)
+    monkeypatch.setattr(os, "environ", os.environ.copy())
+    os.environ.pop("NOX_CURRENT_SESSION", None)
+    if session:
+        os.environ["NOX_CURRENT_SESSION"] = session
+    plugin.pytest_configure()
+    assert (build.binaries() / "etcd").read_text() == taken
 
 
 # -- a folder with binaries

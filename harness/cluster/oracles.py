@@ -26,9 +26,14 @@ _OLD_APIS = {"resource.k8s.io/v1alpha3": True}
 _NEW_APIS = {f"resource.k8s.io/{version}": True for version in ("v1", "v1beta2", "v1beta1")}
 
 
+def cel_program() -> Path:
+    """Return the program with Kubernetes' CEL library; compile it if it is not cached."""
+    return build.program(_HERE / "oracle", "oracle", ("-trimpath", "-ldflags=-s -w"))
+
+
 def ask_cel(pairs: Iterable[tuple[str, Mapping[str, Any]]]) -> list[dict[str, Any]]:
     """Evaluate pairs of expression and device with Kubernetes' CEL library; see oracle/main.go."""
-    program = build.program(_HERE / "oracle", "oracle", ("-trimpath", "-ldflags=-s -w"))
+    program = cel_program()
     lines = (
         json.dumps({"expression": expression, "device": device}) for expression, device in pairs
     )

@@ -131,10 +131,22 @@ def pytest_collection_finish(session: pytest.Session) -> None:
         binaries(config)
         if _is_plain_pytest() and not config.getoption("kubernetes") and (text := untested.text()):
             config.add_cleanup(partial(to_stderr, text))
-    if "oracles" in markers:
-        from harness.cluster import oracles
+    if _is_plain_pytest():
+        _compile_oracles(session.items)
 
+
+def _compile_oracles(items: Sequence[pytest.Item]) -> None:
+    """Compile the parts of Kubernetes with which these tests compare draplugin."""
+    needs_old_server = any(item.get_closest_marker("oracles") for item in items)
+    needs_cel = any("cel_oracle" in getattr(item, "fixturenames", ()) for item in items)
+    if not (needs_old_server or needs_cel):
+        return
+    from harness.cluster import oracles
+
+    if needs_old_server:
         oracles.old_binaries()
+    if needs_cel:
+        oracles.cel_program()
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:

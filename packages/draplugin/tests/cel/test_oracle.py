@@ -35,15 +35,15 @@ Evaluate = Callable[[list[tuple[str, dict[str, Any]]]], list[dict[str, Any]]]
 
 
 @pytest.fixture(scope="module")
-def evaluate() -> Evaluate:
-    """Return the function that calls Kubernetes' library; its program is built on first use."""
+def cel_oracle() -> Evaluate:
+    """Return the function that calls Kubernetes' library. The harness looks for this name."""
     from harness.cluster.oracles import ask_cel
 
     return ask_cel
 
 
-def _differing(evaluate: Evaluate, pairs: list[Pair]) -> list[Pair]:
-    results = evaluate([(str(expression), device) for expression, device in pairs])
+def _differing(cel_oracle: Evaluate, pairs: list[Pair]) -> list[Pair]:
+    results = cel_oracle([(str(expression), device) for expression, device in pairs])
     return [
         (expression, device)
         for (expression, device), result in zip(pairs, results, strict=True)
@@ -55,15 +55,15 @@ def _differs(expression: str, device: dict[str, Any], answer: dict[str, Any]) ->
     return own_verdict(expression, device) != kubernetes_verdict(answer)
 
 
-def _reduce(evaluate: Evaluate, pair: Pair) -> Pair:
-    while simpler := _differing(evaluate, list(generate.smaller(pair))):
+def _reduce(cel_oracle: Evaluate, pair: Pair) -> Pair:
+    while simpler := _differing(cel_oracle, list(generate.smaller(pair))):
         pair = simpler[0]
     return pair
 
 
-def test_kubernetes_gives_recorded_results(evaluate: Evaluate) -> None:
+def test_kubernetes_gives_recorded_results(cel_oracle: Evaluate) -> None:
     expressions = [expand(short) for short, _, _ in ROWS]
-    results = evaluate([(expression, DEVICE) for expression in expressions])
+    results = cel_oracle([(expression, DEVICE) for expression in expressions])
     verdicts = [kubernetes_verdict(result) for result in results]
     recorded = [(v.stored, v.created) for v in verdicts]
     assert recorded == [(stored, created) for _, stored, created in ROWS]
@@ -72,8 +72,8 @@ def test_kubernetes_gives_recorded_results(evaluate: Evaluate) -> None:
     assert differing == set()
 
 
-def test_long_selectors_have_recorded_results_and_same_estimate(evaluate: Evaluate) -> None:
-    results = evaluate([(row[1], DEVICE) for row in CHAINS])
+def test_long_selectors_have_recorded_results_and_same_estimate(cel_oracle: Evaluate) -> None:
+    results = cel_oracle([(row[1], DEVICE) for row in CHAINS])
     verdicts = {row[0]: kubernetes_verdict(it) for row, it in zip(CHAINS, results, strict=True)}
     assert verdicts == {name: Verdict(stored, created) for name, _, stored, created in CHAINS}
     for (name, expression, _, created), result in zip(CHAINS, results, strict=True):
@@ -83,14 +83,14 @@ def test_long_selectors_have_recorded_results_and_same_estimate(evaluate: Evalua
             )
 
 
-def test_generated_nesting_meets_same_limits(evaluate: Evaluate) -> None:
+def test_generated_nesting_meets_same_limits(cel_oracle: Evaluate) -> None:
     seed = int(os.environ.get("DRAPLUGIN_SEED", _SEED))
     pairs = [(generate.Expr(text), DEVICE) for text in generate.deep_expressions(seed, 40)]
-    assert _differing(evaluate, pairs) == [], f"seed {seed}"
+    assert _differing(cel_oracle, pairs) == [], f"seed {seed}"
 
 
-def test_errors_have_same_position(evaluate: Evaluate) -> None:
-    results = evaluate([(expression, DEVICE) for expression, _ in POSITIONS])
+def test_errors_have_same_position(cel_oracle: Evaluate) -> None:
+    results = cel_oracle([(expression, DEVICE) for expression, _ in POSITIONS])
     for (_, issue), result in zip(POSITIONS, results, strict=True):
         position = re.search(r"<input>:(-?\d+:\d+)", result["compile_error"])
         expected = position[1] if position else "-1:0"
@@ -98,11 +98,11 @@ def test_errors_have_same_position(evaluate: Evaluate) -> None:
 
 
 def test_generated_pairs_give_same_result(
-    evaluate: Evaluate, capsys: pytest.CaptureFixture[str]
+    cel_oracle: Evaluate, capsys: pytest.CaptureFixture[str]
 ) -> None:
     seed = int(os.environ.get("DRAPLUGIN_SEED", _SEED))
     with capsys.disabled():
         print(f"\n{_COUNT} pairs of expression and device from seed {seed}")
-    differing = _differing(evaluate, generate.pairs(seed, _COUNT))
-    reduced = [(str(e), d) for e, d in (_reduce(evaluate, pair) for pair in differing[:5])]
+    differing = _differing(cel_oracle, generate.pairs(seed, _COUNT))
+    reduced = [(str(e), d) for e, d in (_reduce(cel_oracle, pair) for pair in differing[:5])]
     assert reduced == [], f"seed {seed}: {len(differing)} pairs differ; add these to rows.py"

@@ -1,9 +1,8 @@
 """What `kubectl bluetooth test` advises if a StatefulSet has the device."""
 
-from types import SimpleNamespace
-
 import pytest
 from kubectl_bluetooth.commands.test import command
+from kubectl_bluetooth.model.objects import Peripheral
 
 
 class Namespace:
@@ -40,7 +39,7 @@ class Namespace:
     ],
 )
 def test_scaling_down_is_advised_only_if_the_volumes_stay(when_scaled, advised, not_advised):
-    device = SimpleNamespace(pods=("games/game-0",))
+    device = Peripheral.parse({"metadata": {"name": "pad"}, "status": {"pods": ["games/game-0"]}})
     advice = "\n".join(command._how_to_stop(Namespace(when_scaled), device))
     assert advised in advice
     assert not_advised not in advice

@@ -11,6 +11,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from kubectl_bluetooth.model.forecast.forecast import Forecast, forecast
+from kubectl_bluetooth.model.forecast.guests import is_undecided, would_keep_room
 from kubectl_bluetooth.model.forecast.matching import wants
 from kubectl_bluetooth.model.forecast.turn import (
     Restart,
@@ -21,6 +22,7 @@ from kubectl_bluetooth.model.forecast.turn import (
     to_restart,
 )
 from kubectl_bluetooth.model.objects import is_address
+from kubectl_bluetooth.model.participation import Role
 from kubectl_bluetooth.model.snapshot import Snapshot
 from kubectl_bluetooth.model.workloads import Workload
 
@@ -73,6 +75,11 @@ class Offer:
         names = (left.controller.name for left in self.turn.left_asleep)
         return [shown[name] for name in names if name in shown]
 
+    def lost_guests(self, shown: Mapping[str, Controller]) -> list[tuple[Controller, bool]]:
+        """Return each guest that a running game loses, and whether the program gets that guest."""
+        known = (lost for lost in self.turn.lost_guests if lost.controller.name in shown)
+        return [(shown[lost.controller.name], lost.is_taken) for lost in known]
+
     @property
     def restarts(self) -> bool:
         """Whether the steps end the pod of the program itself."""
@@ -112,6 +119,8 @@ def restart_offer(program: Program, controller: Controller) -> Offer | None:
         return None
     if not (controller.is_free or program.has(controller)):
         return None
+    if controller.part.needs_no_restart or may_yet_join([program], controller):
+        return None
     # The page says to switch a free controller on.
     found = program.forecast(controller.name if controller.is_free else "")
     runs = program.known.replicas if program.known.item is not None else found.has
@@ -125,6 +134,27 @@ def restart_offers(programs: Iterable[Program], controller: Controller) -> list[
     return list(filter(None, (restart_offer(program, controller) for program in programs)))
 
 
+def may_yet_join(programs: Iterable[Program], controller: Controller) -> bool:
+    """Return whether the operator has yet to say if a gamepad becomes the guest of a game."""
+    if controller.part.role is Role.PENDING:
+        return True
+    # An operator that does not know guests never says it, so only a new gamepad waits.
+    return controller.is_new and any(
+        is_undecided(program.objects, program.objects.paired(controller.name))
+        for program in programs
+    )
+
+
+def could_keep_room(offers: Iterable[Offer], controller: Controller) -> bool:
+    """Return whether `use --keep-room` would have spared a gamepad one of these restarts."""
+    return any(
+        controller.is_free
+        and offer.program.objects.paired(controller.name).is_gamepad
+        and would_keep_room(offer.program.known, controller.part)
+        for offer in offers
+    )
+
+
 def players_of(programs: Iterable[Program], controller: Controller) -> list[Program]:
     """Return the programs that get a free controller with "Play", and not with a mere restart."""
 
@@ -133,10 +163,15 @@ def players_of(programs: Iterable[Program], controller: Controller) -> list[Prog
         gets = [device.name for device in found.best.controllers]
         return found.obstacle is None and controller.name in gets
 
+    def needs_play(program: Program) -> bool:
+        is_pending = program.known.replicas and may_yet_join([program], controller)
+        return not (program.hosts(controller) or is_pending)
+
     return [
         program
         for program in programs
         if controller.is_free and program.may_play and program.could_use(controller)
+        if needs_play(program)
         if gets_it(program) and restart_offer(program, controller) is None
     ]
 

@@ -15,7 +15,14 @@ from aiohttp import web
 from jinja2 import Environment, PackageLoader, StrictUndefined
 
 from .cluster import OWN, Cluster
-from .offers import play_offer, players_of, restart_offer, restart_offers
+from .offers import (
+    could_keep_room,
+    may_yet_join,
+    play_offer,
+    players_of,
+    restart_offer,
+    restart_offers,
+)
 from .views import Controller, Pairing, Radio, taken_by_others
 
 CLUSTER = web.AppKey("cluster", Cluster)
@@ -96,6 +103,8 @@ def live_parts(name: str, values: Values) -> dict[str, str]:
 
 
 _TEMPLATES.globals.update(
+    could_keep_room=could_keep_room,
+    may_yet_join=may_yet_join,
     play_offer=play_offer,
     players_of=players_of,
     restart_offer=restart_offer,

@@ -21,6 +21,7 @@ from kubectl_bluetooth.model.claims.selection import Selection
 from kubectl_bluetooth.model.diagnosis.checks import Stage, diagnose
 from kubectl_bluetooth.model.forecast.forecast import Forecast, forecast, refusals
 from kubectl_bluetooth.model.forecast.gains import losses
+from kubectl_bluetooth.model.forecast.guests import guests_of, joined
 from kubectl_bluetooth.model.forecast.matching import wants
 from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
 from kubectl_bluetooth.model.objects import Peripheral
@@ -185,6 +186,11 @@ class Program:
         is_allocated = any(device.name == controller.name for device in self._allocated)
         return is_allocated or any(map(self.workload.has_pod, controller.pods))
 
+    def hosts(self, controller: Controller) -> bool:
+        """Return whether the controller is a guest of the workload, with or without a player."""
+        guests = guests_of(self.objects, self.known)
+        return any(guest.name == controller.name for guest in guests)
+
     def needs(self, controller: Controller) -> bool:
         """Return whether the workload could not start without a controller."""
         if self.name_for(controller):
@@ -232,7 +238,7 @@ class Program:
     @cached_property
     def _has_working_controller(self) -> bool:
         objects = self.objects
-        return any(
+        return bool(joined(objects, self.known)) or any(
             not objects.fault_of(controller)
             and not any(losses(objects, [controller]))
             and not any(refusals(objects, self.workload, [controller]))

@@ -8,12 +8,13 @@ from __future__ import annotations
 import time
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 
 from draplugin.kube import Object
 from kubectl_bluetooth.model.battery import ago
 from kubectl_bluetooth.model.objects import Adapter, Peripheral, Request, SeenDevice, name_of
+from kubectl_bluetooth.model.participation import Part, Role, part_of
 from kubectl_bluetooth.model.players import vacancies
 from kubectl_bluetooth.model.reasons import CONNECTED_BY_CABLE, ON_USB_CABLE
 from kubectl_bluetooth.model.text import folded
@@ -110,7 +111,7 @@ class Controller:
     # The name that the device reports.
     own_name: str = ""
     player: int | None = None
-    # Whether it is an input device without a claim and without a problem.
+    # Whether it is an input device without a claim and without a problem. A guest is free too.
     is_free: bool = False
     can_switch_off: bool = False
     # Whether another device goes by this device's alias.
@@ -121,10 +122,28 @@ class Controller:
     reserved_for: str = ""
     # The player numbers that the page offers, including the present number.
     players: tuple[int, ...] = ()
+    # Whether the relay reports `player`. Otherwise it is only the number of the pod's start.
+    is_player_confirmed: bool = False
     # Why a controller with a player number cannot take another now; empty if it can.
     why_player_stays: str = ""
     # Whether player 1 of its game is off, and this controller can take that number.
     can_replace_first_player: bool = False
+    # How it takes part in a running program.
+    part: Part = field(default_factory=Part)
+    # The game in which it is a guest, in the form of `users`.
+    hosts: tuple[str, ...] = ()
+    # Whether it was paired only seconds ago.
+    is_new: bool = False
+
+    @property
+    def about_part(self) -> str:
+        """What a user should know about a guest, or about a gamepad that lacks a player."""
+        return self.part.sentence(self.users or self.hosts)
+
+    @property
+    def is_in_use(self) -> bool:
+        """Whether a claim has it, or it plays as a guest."""
+        return bool(self.users) or self.part.role is Role.PLAYING
 
     @classmethod
     def all_of(cls, items: Iterable[Object], now: float) -> list[Controller]:
@@ -157,7 +176,9 @@ class Controller:
         is_on = known.connected.status == "True"
         seen = known.last_connected_at
         look = "attention" if known.advice or known.is_deleted else "quiet"
-        workloads = tuple(user.partition("/")[2] for user in known.users)
+        part = part_of(known)
+        workloads = tuple(user.partition("/")[2] for user in part.programs)
+        names = workloads if known.pods or known.guest_pods else part.claims
         is_unavailable = known.advice or known.is_deleted or known.belongs_to_node
         problem = _problem(known)
         created = item["metadata"].get("creationTimestamp")
@@ -180,7 +201,7 @@ class Controller:
             charge=known.charge.text(now) if known.charge else "",
             is_low=known.charge is not None and known.charge.is_low,
             radio=name_of(known.radio),
-            users=workloads if known.pods else known.claims,
+            users=() if part.is_guest else names,
             problem=problem,
             last_seen="" if is_on or not seen else ago(now - _seconds(seen)) or "just now",
             pods=known.pods,
@@ -192,16 +213,20 @@ class Controller:
             belongs_to_node=known.belongs_to_node,
             reserved_for=known.reserved_for,
             players=known.choices_of_player,
+            is_player_confirmed=known.player in known.possible_players,
             why_player_stays=_why_player_stays(known),
+            part=part,
+            hosts=names if part.is_guest else (),
+            is_new=is_new,
         )
 
 
 def _why_player_stays(known: Peripheral) -> str:
     if known.choices_of_player:
         return ""
-    if not known.player:
+    if not (known.player or known.possible_players):
         return "No game uses this controller as a numbered player."
-    if len(known.possible_players) == 1:
+    if known.possible_players == (known.player,):
         return (
             "This controller keeps its number until the game restarts. The administrator can find"
             f" out why with “kubectl bluetooth player {known.address} NUMBER”."

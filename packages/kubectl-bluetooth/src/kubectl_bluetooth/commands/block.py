@@ -5,6 +5,7 @@ from __future__ import annotations
 from ..cluster.kubectl import Kubectl
 from ..cluster.lookup import find
 from ..model.objects import PERIPHERALS, Peripheral
+from ..model.participation import part_of
 from ..problem import OK, UNFINISHED, Problem
 from ..terminal import Terminal
 from ..terminal.operator_timeout import OperatorTimeout
@@ -20,6 +21,7 @@ def set_blocked(kubectl: Kubectl, terminal: Terminal, device: str, is_blocked: b
     """
     terminal.wait()
     known = find(kubectl, device)
+    part = part_of(known)  # the block ends the loan of a guest
     kubectl.patch(PERIPHERALS, known.name, {"trusted": not is_blocked})
     operator_timeout = OperatorTimeout(terminal, "It makes the change when it runs again. ")
     for event in kubectl.watch(PERIPHERALS, known.name, tick=TICK):
@@ -31,8 +33,8 @@ def set_blocked(kubectl: Kubectl, terminal: Terminal, device: str, is_blocked: b
                 break
         operator_timeout.check(False)
     terminal.say(f"{known.label} ({known.address}) is {'' if is_blocked else 'un'}blocked.")
-    if is_blocked and known.users:
-        terminal.say(f"{', '.join(known.users)} keeps running, and gets no input from it.")
+    if is_blocked and (programs := known.users or part.programs):
+        terminal.say(f"{', '.join(programs)} keeps running, and gets no input from it.")
     elif not is_blocked and not known.is_connected_by_cable:
         terminal.say(known.advice or "Press a button to connect it.")
     return OK

@@ -49,6 +49,10 @@ def set_player(kubectl: Kubectl, terminal: Terminal, device: str, number: int) -
     for other in in_game_of(current, after):
         if other.name != name and other.player != earlier.get(other.name):
             terminal.say(f"{other} is player {other.player}.")
+    played = {other.name for other in in_game_of(known, before)}
+    for other in after:
+        if other.name in played and not other.player:
+            terminal.say(f"{other} has no player now.")
     return OK
 
 

@@ -13,6 +13,7 @@ from ..cluster.outage import outlast
 from ..cluster.workload_lookup import workload_and_devices
 from ..model.finding import Finding
 from ..model.forecast import handover
+from ..model.forecast.guests import guests_of, joined
 from ..model.forecast.placement import command_to_keep
 from ..model.forecast.shortage import advice_without_missing
 from ..model.forecast.turn import Reserve, Restart, Start, Turn, notes, refusal_of, to_go_back
@@ -113,7 +114,8 @@ def _vacancy(now: Snapshot, turn: Turn) -> Finding | None:
     """Return what helps if the workload keeps its pod, and its player 1 is off."""
     if any(isinstance(move, Start | Restart) for move in turn.moves):
         return None
-    has = allocated_to(now, program_of(now, turn.workload))
+    program = program_of(now, turn.workload)
+    has = [*allocated_to(now, program), *guests_of(now, program)]
     found = vacancies([now.paired(controller.name) for controller in has])
     return next((vacancy.finding for vacancy in found), None)
 
@@ -144,7 +146,8 @@ def _plays(
     now = _read_again(kubectl, terminal, workload, timeout)
     promised = {controller.name for controller in turn.outcome.controllers}
     missed = [found for found in now.controllers if found.name in promised and found.is_on]
-    has = allocated_to(now, program_of(now, workload))
+    program = program_of(now, workload)
+    has = [*allocated_to(now, program), *joined(now, program)]
     if missed and not any(controller.is_on for controller in has):
         terminal.say(readable(f"It did not get {missed[0]}, and has no controller that is on."))
         if all(controller.node != missed[0].node for controller in has):

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from .finding import Finding
 from .objects import Peripheral
+from .participation import part_of
 
 
 class Vacancy(NamedTuple):
@@ -20,16 +21,18 @@ class Vacancy(NamedTuple):
     def finding(self) -> Finding:
         """The warning for the user, with the command that helps."""
         candidate = self.candidates[0]
+        game = ", ".join(part_of(self.first).programs)
         text = (
-            f"Player 1 of {', '.join(self.first.users)} is {self.first}, which is off. To make"
+            f"Player 1 of {game} is {self.first}, which is off. To make"
             f" {candidate} player 1, switch it off and on and press a button, or run:"
         )
         return Finding("warning", text, f"kubectl bluetooth player {candidate.address} 1")
 
 
 def in_game_of(known: Peripheral, peripherals: Iterable[Peripheral]) -> list[Peripheral]:
-    """Return the numbered devices that share a claim with `known`, from player 1."""
-    sharing = (other for other in peripherals if set(other.claims) & set(known.claims))
+    """Return the numbered devices and guests in the claims of `known`, from player 1."""
+    claims = set(part_of(known).claims)
+    sharing = (other for other in peripherals if claims.intersection(part_of(other).claims))
     return sorted((other for other in sharing if other.player), key=lambda other: other.player or 0)
 
 

@@ -38,7 +38,7 @@ async def _player(request: web.Request) -> web.Response:
     if not is_answered:
         raise Refusal(503, "The computer does not answer", "Try again in a minute.")
     controller = named(request, "controllers")
-    if str(controller.player) != text or not controller.players:
+    if not controller.is_player_confirmed or str(controller.player) != text:
         raise _refusal(controller)
     return go(f"/controllers/{controller.name}")
 

@@ -8,6 +8,7 @@ from ...model.diagnosis.checks import about
 from ...model.diagnosis.mount_collisions import reads_input_of_node
 from ...model.finding import Finding
 from ...model.objects import Peripheral
+from ...model.participation import Role, part_of
 from ...model.players import vacancies
 from ...model.programs import our_claims, programs
 from ...model.snapshot import Snapshot
@@ -41,16 +42,21 @@ def _description(known: Peripheral) -> str:
 
 
 def _state_and_users(known: Peripheral) -> str:
+    part = part_of(known)
+    if part.is_guest:
+        return f"{known} is {known.state}. {part.sentence()}"
     if known.users:
         player = f" as player {known.player}" if known.player else ""
-        return f"{known} is {known.state}, and {', '.join(known.users)} has it{player}."
-    owner = "only the node has it" if known.is_shared else "no program has it"
-    return f"{known} is {known.state}, and {owner}."
+        owner = f"{', '.join(known.users)} has it{player}"
+    else:
+        owner = "only the node has it" if known.is_shared else "no program has it"
+    return f"{known} is {known.state}, and {owner}. {part.sentence()}".rstrip()
 
 
 def _command(known: Peripheral) -> str:
     """Return the command that gives a device to a program, if it is on and nothing has it."""
-    if known.connected.status != "True" or not known.inputs or known.users or known.is_shared:
+    is_free = part_of(known).role in (Role.FREE, Role.REFUSED)
+    if known.connected.status != "True" or not known.inputs or not is_free or known.is_shared:
         return ""
     selection = "--players 4" if known.is_gamepad else known.address
     place = f" -n {known.reserved_for}" if known.reserved_for else ""

@@ -102,6 +102,8 @@ def _after_pairing(kubectl: Kubectl, terminal: Terminal, options: Options, devic
     from ...cluster.claim_output import print_yaml
     from ...model.claims import printed_claim, single_claim, speakers
     from ...model.claims.selection import Selection
+    from ...model.participation import part_of
+    from ...model.snapshot import Snapshot
     from . import next_step
 
     paired = find(kubectl, device)
@@ -125,6 +127,8 @@ def _after_pairing(kubectl: Kubectl, terminal: Terminal, options: Options, devic
     terminal.say(f"{speakers.ADVICE if is_speaker else 'This claim gives the device to a pod:'}\n")
     print_yaml(kubectl, terminal, manifest)
     terminal.say(f"\n{paired.label} is paired.")
+    if sentence := part_of(next_step.wait_for_loan(kubectl, Snapshot(), paired)).sentence():
+        terminal.say(sentence)
     for_deployment, for_pod = next_step.commands_for(paired, kubectl.namespace)
     for line in for_pod if is_speaker else (*for_deployment, *for_pod):
         terminal.say(line)
@@ -140,7 +144,8 @@ def _warn_if_used(kubectl: Kubectl, terminal: Terminal, device: str, adapter: st
         known = Peripheral.parse(kubectl.get(PERIPHERALS, name_of(device)))
     except KubectlError:
         return  # the device is new, or the user may not read Peripherals
-    if known.claims and known.connected.status == "True" and name_of(known.radio) != adapter:
+    is_used = known.claims or known.player  # a guest has a player without a claim
+    if is_used and known.connected.status == "True" and name_of(known.radio) != adapter:
         terminal.say(in_use(known.address, known.node))
 
 

@@ -4,17 +4,21 @@ from __future__ import annotations
 
 import shlex
 import time
+from collections.abc import Sequence
 
 from ...cluster import read_cluster, rollout, turns
 from ...cluster.kubectl import Kubectl, KubectlError
 from ...cluster.lookup import find
 from ...model.claims import selection_change
+from ...model.diagnosis.checks import use_again
 from ...model.finding import Finding
 from ...model.forecast.forecast import Forecast, forecast
+from ...model.forecast.guests import is_undecided, template_with_guests, would_keep_room
 from ...model.forecast.matching import wants
 from ...model.forecast.turn import Turn, advice, notes, to_restart
 from ...model.objects import Peripheral
 from ...model.ownership import about_node_keyboard
+from ...model.participation import Role, part_of
 from ...model.programs import Program, allocated_to, program_of, programs
 from ...model.snapshot import Controller, Snapshot
 from ...model.text import readable
@@ -25,6 +29,8 @@ from ...terminal import Terminal
 _KIND_KNOWN_WITHIN = 20.0  # seconds
 # The operator reports InputNodeMissing after 10 seconds, and ends the connection after at most 45.
 _LATE_NODES_WITHIN = 60.0  # seconds
+# The operator decides about a guest as soon as the relay has created its mirror.
+_LOAN_WITHIN = 10.0  # seconds
 _INTERVAL = 1.0  # seconds
 _RESTART_TIMEOUT = 120  # seconds
 
@@ -59,27 +65,54 @@ def wait_for_inputs(kubectl: Kubectl, paired: Peripheral) -> Peripheral:
     return paired
 
 
+def wait_for_loan(kubectl: Kubectl, cluster: Snapshot, paired: Peripheral) -> Peripheral:
+    """Poll a new device for a few seconds, until it is known whether it is a guest. Return it.
+
+    There is no wait unless a running claim on its node takes guests.
+    """
+    end = time.monotonic() + _LOAN_WITHIN
+    while is_undecided(cluster, paired) and time.monotonic() < end:
+        time.sleep(_INTERVAL)
+        paired = find(kubectl, paired.name)
+    return paired
+
+
 def suggest_next_step(
     kubectl: Kubectl, terminal: Terminal, paired: Peripheral, *, may_ask: bool
 ) -> int:
     """Tell the user how a workload gets a newly paired device. Return the exit status.
 
-    If a running workload would take the device at its next start and `may_ask` is set, the function
-    offers to restart that workload. Otherwise it prints the commands to run, or the workload that
-    already uses the device.
+    A gamepad that joins a running game as a guest needs nothing else. If a running workload would
+    take the device only at its next start and `may_ask` is set, the function offers to restart that
+    workload. Otherwise it prints the commands to run, or the workload that already uses the device.
     """
     if paired.belongs_to_node:
         terminal.say(about_node_keyboard(paired))
         return OK
     cluster = read_cluster.read_if_used(kubectl)
+    paired = cluster.peripherals.get(paired.name, paired)
+    if is_undecided(cluster, paired):
+        terminal.wait()
+        paired = wait_for_loan(kubectl, cluster, paired)
+        cluster = read_cluster.read_if_used(kubectl)
+    part = part_of(paired)
     controller = cluster.controller(paired.name)
     if controller is not None and controller.claim:
         users = [
             program for program in programs(cluster) if controller in allocated_to(cluster, program)
         ]
         terminal.say(f"It belongs to {users[0].workload if users else controller.claim}.")
+        if part.joins_by_press:
+            terminal.say(part.sentence())
+        return OK
+    if sentence := part.sentence():
+        terminal.say(sentence)
+    if part.role is Role.PENDING:
+        terminal.say('"kubectl bluetooth list" shows the result in a moment.')
+    if part.needs_no_restart:
         return OK
     with_room = _with_room_for(cluster, paired)
+    _explain_restarts(terminal, cluster, paired, [found.program for found in with_room])
     for found in with_room:
         workload = found.program.workload
         turn = to_restart(cluster, found)
@@ -103,13 +136,28 @@ def _with_room_for(cluster: Snapshot, paired: Peripheral) -> list[Forecast]:
     return [found for found in running if found.is_helped_by_restart(paired.name)]
 
 
+def _explain_restarts(
+    terminal: Terminal, cluster: Snapshot, paired: Peripheral, games: Sequence[Program]
+) -> None:
+    """Say why some games need a restart for a new gamepad, and how they avoid the next restart."""
+    if not paired.is_gamepad:
+        return
+    for game in games:
+        if template_with_guests(cluster, game) is None:
+            terminal.say(f"{game.workload} takes no guests, so only a restart lets it join.")
+    roomy = (game for game in games if would_keep_room(game, part_of(paired)))
+    if (first := next(roomy, None)) is not None:
+        terminal.say("This restarts the game once, and lets later gamepads join while it runs:")
+        terminal.say(f"    {use_again(first, '--keep-room')}")
+
+
 def _agrees(kubectl: Kubectl, terminal: Terminal, now: Snapshot, turn: Turn) -> bool:
     """Ask whether to restart a workload, unless the restart would fail or lose its controllers."""
     if reason := turns.why_not(kubectl, now, turn):
         terminal.say(f"{turn.workload} has room for it, but is not restarted: {reason}")
         return False
     for note in notes(now, turn):
-        terminal.say(note)
+        terminal.say(readable(note))
     question = f"{turn.workload} has room for it. Restart it now? What is not saved is lost."
     return terminal.confirm(question + turns.also_stopped(turn), "")
 

@@ -22,6 +22,7 @@ from ...model.forecast.safety import refusal_to_scale
 from ...model.kinds.pods import Pod
 from ...model.objects import GROUP, PERIPHERALS, Peripheral
 from ...model.ownership import about_node_keyboard
+from ...model.participation import Role, part_of
 from ...model.snapshot import Snapshot
 from ...model.text import readable
 from ...problem import OK, UNFINISHED, Problem
@@ -121,6 +122,8 @@ def obstacle(device: Peripheral) -> str:
         return about_node_keyboard(device)
     if device.users:
         return f"It is in use by {', '.join(device.users)}. Stop that first."
+    if (part := part_of(device)).role is Role.PLAYING:
+        return f"It plays as a guest in {', '.join(part.programs)}. Stop that first."
     return device.advice or device.ready.message if device.ready.status == "False" else ""
 
 
@@ -157,7 +160,8 @@ def _how_to_stop(kubectl: Kubectl, device: Peripheral) -> Iterator[str]:
     DaemonSet gets a selector that no node has, and a Job or a single pod is deleted. Nothing is
     yielded if the workload cannot be read.
     """
-    for namespace, _, name in (user.partition("/") for user in device.pods[:1]):
+    pods = device.pods or (device.guest_pods if part_of(device).role is Role.PLAYING else ())
+    for namespace, _, name in (user.partition("/") for user in pods[:1]):
         place = kubectl.without_namespace().with_namespace(namespace)
         with suppress(KubectlError):  # the user may not see that namespace
             workload = Pod.parse(place.get("pod", name)).workload

@@ -9,6 +9,7 @@ from ...cluster.kubectl import Kubectl, Object
 from ...model.claims.selection import Selection
 from ...model.diagnosis.mount_collisions import Collision
 from ...model.forecast.forecast import Forecast
+from ...model.forecast.guests import lost_guests
 from ...model.forecast.turn import Move, Stop
 from ...model.kinds.pods import Pod
 from ...model.programs import Program
@@ -79,8 +80,10 @@ def give(
         *reserving.steps_to_release(kubectl, terminal, now, program, goal.template.devices),
         *page_rights.steps_to_grant(kubectl, workload),
     ]
+    gets = found.alone.controllers if restarts and program.replicas else ()
     notes = [
         *remarks.notes(now, program, goal),
+        *map(str, lost_guests(now, workload, gets, goal.template)),
         *about_nodes,
         *remarks.notes_on_mounts(goal, removed),
     ]

@@ -16,6 +16,7 @@ from ..claims.selection import Selection
 from ..finding import Finding, Status
 from ..forecast.forecast import Forecast, forecast, refusals
 from ..forecast.gains import Gain, losses
+from ..forecast.guests import joined
 from ..forecast.matching import can_get
 from ..forecast.shortage import find_unmatched_request
 from ..forecast.turn import advice
@@ -224,7 +225,7 @@ def _unusable(cluster: Snapshot, program: Program) -> Iterator[Finding]:
         yield _by_restart(cluster, forecast(cluster, program), gain)
     yield from refusals(cluster, program.workload, held)
     faults = [_fault_of(cluster, controller) for controller in held]
-    if faults and all(faults):
+    if faults and all(faults) and not joined(cluster, program):
         found = forecast(cluster, program)
         yield from (_by_restart(cluster, found, gain) for gain in found.gains)
         yield from filter(None, faults)
@@ -433,7 +434,7 @@ def _best_controllers(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     found = forecast(cluster, program)
     yield from filter(None, (_fault_of(cluster, controller) for controller in held))
     yield from (_by_restart(cluster, found, gain) for gain in found.gains)
-    if any(controller.is_on for controller in held) or found.doubt:
+    if any(controller.is_on for controller in held) or found.doubt or joined(cluster, program):
         return
     off = f"It has {held[0]}, which is off."
     if found.lacks_controller_that_is_on and cluster.can_stop(program.workload):
@@ -464,7 +465,9 @@ def _success(cluster: Snapshot, program: Program) -> Finding:
         if len(pod.spec.running_containers) > 1
     }
     place = f" The claim is in its container {' and '.join(sorted(holders))}." if holders else ""
-    return Finding("ok", f"It has {listed}.{place}")
+    guests = " and ".join(map(str, joined(cluster, program)))
+    more = f" As a guest, it also has {guests}." if guests else ""
+    return Finding("ok", f"It has {listed}.{more}{place}")
 
 
 _CHECKS: dict[Stage, Callable[[Snapshot, Program], Iterator[Finding]]] = {

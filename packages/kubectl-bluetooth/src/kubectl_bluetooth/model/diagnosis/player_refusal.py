@@ -14,6 +14,7 @@ from ..claims.selection_change import combined
 from ..finding import Finding
 from ..kinds.claims import Claim
 from ..objects import Peripheral
+from ..participation import part_of
 from ..players import in_game_of
 from ..programs import allocated_to, programs
 from ..snapshot import Snapshot
@@ -25,13 +26,17 @@ def obstacle(known: Peripheral, number: int, peripherals: Sequence[Peripheral]) 
     """Return why a device cannot take a number now, as far as the Peripherals show that."""
     if known.input_kind not in ("", "gamepad"):
         return Finding("problem", f"{known} is not a gamepad. Name a gamepad.")
-    if not known.claims:
-        text = f"No program has {known}, so it is not a player. This says how a program gets it:"
-        return Finding("problem", text, _DOCTOR)
+    part = part_of(known)
+    if not part.claims:
+        first = f"No program has {known}, so it is not a player."
+        sentences = (first, part.sentence(), "This says how a program gets it:")
+        return Finding("problem", " ".join(filter(None, sentences)), _DOCTOR)
     if known.advice:
         return Finding("problem", f"{known} cannot change its player now. {known.advice}", _DOCTOR)
-    users = ", ".join(known.users)
-    if not known.player:
+    users = ", ".join(part.programs)
+    if part.is_guest and not known.possible_players:
+        return Finding("problem", f"{known} cannot choose a player now. {part.sentence()}")
+    if not (known.player or known.possible_players):
         text = f"{users} has {known}, but its claim does not number the players. This one does:"
         return Finding("problem", text, "kubectl bluetooth use deployment/NAME --players 4")
     if not known.possible_players:
@@ -41,7 +46,9 @@ def obstacle(known: Peripheral, number: int, peripherals: Sequence[Peripheral]) 
             " switch them on in the order of the players."
         )
         return Finding("problem", text)
-    numbers = sorted({other.player or 0 for other in in_game_of(known, peripherals)})
+    game = [known, *in_game_of(known, peripherals)]
+    # A vacant player has no Peripheral, so only the possible players of the others show it.
+    numbers = {found for other in game for found in (other.player, *other.possible_players)}
     if number not in numbers:
         text = f"{users} has no player {number}. {known} can be player {_choices(known)}."
         return Finding("problem", text)
@@ -57,7 +64,12 @@ def fixed_player(
 
     `game` are the numbered devices of its claim, from player 1. `cluster` may be empty.
     """
-    holder = next(other for other in game if other.player == number)
+    holder = next((other for other in game if other.player == number), None)
+    if holder is None or not known.player or not (known.claims and holder.claims):
+        # The claim names no cause for a guest or a vacant player.
+        taken = f", which is {holder}" if holder else ""
+        text = f"{known} cannot become player {number}{taken}."
+        return Finding("problem", f"{text} It can only be player {_choices(known)} now.")
     claim = next((cluster.claims[key] for key in known.claims if key in cluster.claims), None)
     cause = f", because {_cause(claim, known, holder)}" if claim else ""
     text = (

@@ -69,6 +69,8 @@ class Forecast:
     doubt: str = ""
     # The search that has found the outcomes. None if they are not to be trusted.
     search: _Search | None = field(default=None, repr=False, compare=False)
+    # Whether a restart would let more people play, but only with a guest of another game.
+    gains_by_guest: bool = False
 
     def with_sleeping(self, may_stop: Callable[[Workload], bool]) -> Outcome:
         """Return `best`, extended by the sleeping controllers for which the claim has room.
@@ -116,11 +118,14 @@ def forecast(cluster: Snapshot, program: Program, instead: Devices | None = None
     except TooManyChoicesError:
         doubt = _doubt("too many requests")
         return Forecast(program, has, obstacle=bypass, gains=gains, doubt=doubt)
+    by_guest = any(gain.takes_guest for gain in gains)
+    gains = [gain for gain in gains if not gain.takes_guest]
     if demand.unmodelled:
         return Forecast(program, has, alone, best, bypass, gains, _doubt(demand.unmodelled))
     obstacle = bypass or next(search.obstacles(best), None)
     doubt = "" if obstacle else _doubt_about_policy(cluster, program, instead)
-    return Forecast(program, has, alone, best, obstacle, gains, doubt, None if obstacle else search)
+    trusted = None if obstacle else search
+    return Forecast(program, has, alone, best, obstacle, gains, doubt, trusted, by_guest)
 
 
 def _doubt_about_policy(cluster: Snapshot, program: Program, instead: Devices | None) -> str:

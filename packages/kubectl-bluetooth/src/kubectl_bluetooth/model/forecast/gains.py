@@ -7,9 +7,11 @@ from typing import NamedTuple
 
 from ..claims.selection import SWITCHED_ON
 from ..finding import Status
+from ..participation import Part, Role
 from ..programs import Program, allocated_to
 from ..snapshot import Controller, Snapshot
 from .demand import Demand, taken
+from .guests import guests_of, joined, parts_of_free
 
 _AT_START = "A pod gets its controllers when it starts"
 
@@ -24,6 +26,8 @@ class Gain(NamedTuple):
     text: str
     # Whether the user cannot play with any controller that is on, or not as player 1.
     is_for_sleep: bool = False
+    # Whether it needs the guest of another game. Only a user who wants to play then gets a restart.
+    takes_guest: bool = False
 
 
 def losses(cluster: Snapshot, has: Sequence[Controller]) -> Iterator[Gain]:
@@ -56,7 +60,7 @@ def improvements(
         pods = demand.pods(node, free, max(replicas, 1), stays_on_node=True)
         if any(found.is_kept_from(program.workload.namespace) for found in taken(*pods)):
             continue  # the new pods would not start
-        yield from _more_controllers(cluster, has, taken(*pods))
+        yield from _more_controllers(cluster, program, has, taken(*pods))
         for pod in pods[:1]:
             for request, controllers in zip(demand.requests, pod, strict=True):
                 kept = [controller for controller in controllers if controller in has]
@@ -69,21 +73,36 @@ def playable(cluster: Snapshot, controllers: Sequence[Controller]) -> list[Contr
 
 
 def _more_controllers(
-    cluster: Snapshot, has: Sequence[Controller], gets: Sequence[Controller]
+    cluster: Snapshot, program: Program, has: Sequence[Controller], gets: Sequence[Controller]
 ) -> Iterator[Gain]:
+    """Yield a reason to restart if more people could play with `gets` than can play now."""
     # Nobody wants a restart for the keyboard with which they type on the node.
     wanted = [
         controller
         for controller in playable(cluster, gets)
         if controller in has or not cluster.paired(controller.name).is_shared
     ]
-    new = [controller for controller in wanted if controller not in has]
-    if len(wanted) <= len(playable(cluster, has)):
+    parts = parts_of_free(cluster)
+    guests = [guest for guest in joined(cluster, program) if guest.node == has[0].node]
+    pending = [found for found in wanted if parts.get(found.name, Part()).role is Role.PENDING]
+    playing = [*playable(cluster, has), *guests, *pending]
+    if len(wanted) <= len(playing):
         return
-    text = f"{new[0]} is on and free, and the claim has room for it."
-    if off := [controller for controller in has if not controller.is_on and controller not in gets]:
-        text = f"It has {off[0]}, which is off, while {new[0]} is on and free."
-    yield Gain(new, "problem", f"{text} {_AT_START}", not playable(cluster, has))
+    new = [controller for controller in wanted if controller not in playing]
+    elsewhere = [found for found in new if parts.get(found.name, Part()).needs_no_restart]
+    takes_guest = len(wanted) - len(elsewhere) <= len(playing)
+    concerned = new if takes_guest else [found for found in new if found not in elsewhere]
+    first = concerned[0]
+    part = parts.get(first.name, Part())
+    off = [controller for controller in has if not controller.is_on and controller not in gets]
+    if part.role is Role.WAITING and first in guests_of(cluster, program):
+        text = f"{first} waits for a player, and the claim has room for it."
+    elif off:
+        text = f"It has {off[0]}, which is off, while {first} is on and free."
+    else:
+        text = f"{first} is on and free, and the claim has room for it."
+    sentences = " ".join(filter(None, (text, part.refusal, _AT_START)))
+    yield Gain(concerned, "problem", sentences, not playing, takes_guest)
 
 
 def _first_player(

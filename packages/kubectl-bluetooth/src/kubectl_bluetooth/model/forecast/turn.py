@@ -15,6 +15,7 @@ from ..programs import Program
 from ..snapshot import Controller, Snapshot
 from ..workloads import Workload
 from .forecast import Forecast, Outcome
+from .guests import LostGuest, lost_guests, template_with_guests
 from .matching import wants
 from .safety import Refusal, refusal_to_scale
 
@@ -131,6 +132,8 @@ class Turn:
     unstoppable: Sequence[Workload] = ()
     # The sleeping controllers that it plays without. Only `to_play` lists them.
     left_asleep: Sequence[LeftAsleep] = ()
+    # The guests that other games lose, although these games keep running.
+    lost_guests: Sequence[LostGuest] = ()
 
     @property
     def stopped_others(self) -> list[Workload]:
@@ -194,7 +197,7 @@ def to_play(
     """
 
     def turn_for(outcome: Outcome) -> Turn:
-        restarts = bool(outcome.holders or found.gains)
+        restarts = bool(outcome.holders or found.gains or found.gains_by_guest)
         return _turn(cluster, found, outcome, restarts=restarts, may_patch=may_patch)
 
     def may_stop(workload: Workload) -> bool:
@@ -283,7 +286,9 @@ def _turn(
         moves.append(Restart(workload))
     releases = bool(outcome.holders) or (restarts and bool(found.has))
     unstoppable = [rival for rival in outcome.rivals if releases and rival not in stopped]
-    return Turn(workload, moves, outcome, unstoppable)
+    gets = outcome.controllers if starts or restarts else ()
+    lost = lost_guests(cluster, workload, gets, template_with_guests(cluster, program), stopped)
+    return Turn(workload, moves, outcome, unstoppable, lost_guests=list(lost))
 
 
 def _with_state(controller: Controller) -> str:
@@ -327,6 +332,7 @@ def revived(cluster: Snapshot, wait: Wait) -> list[Workload]:
 
 def notes(cluster: Snapshot, turn: Turn) -> Iterator[str]:
     """Yield what the user should know before the steps, such as a tool that undoes them."""
+    yield from map(str, turn.lost_guests)
     nodes = list(turn.outcome.by_node)
     if len(nodes) > 1 and any(isinstance(move, Start | Restart) for move in turn.moves):
         yield (

@@ -1,0 +1,121 @@
+"""Answers how a paired device takes part in a running program, for the plugin and the web page.
+
+A claim gives a program its controllers when its pod starts. A gamepad that no claim has can also
+be lent to a running game, and is then a "guest" of that game. For example, the only gamepad of a
+game has an empty battery, and a spare gamepad takes its player at the first press.
+
+The operator decides about loans, and reports them in the Peripheral. Nothing else is read here, so
+the answer is the same for each user who may read Peripherals.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from enum import Enum, auto
+
+from .objects import Peripheral
+from .workloads import workload_of
+
+
+class Role(Enum):
+    """The ways in which a device can take part in a running program, or not."""
+
+    CLAIMED = auto()  # a claim has it
+    REPLACED = auto()  # a claim has it, but it has no player until its next press
+    PLAYING = auto()  # it is a guest with a player
+    READY = auto()  # it is a guest, and its next press takes a player
+    WAITING = auto()  # it is a guest, and each player that it could take is taken
+    PENDING = auto()  # the operator has not decided yet whether it becomes a guest
+    REFUSED = auto()  # a game on its node takes guests, but not this gamepad
+    FREE = auto()  # no claim has it, and no game on its node could take it as a guest
+
+
+_GUESTS = {"Playing": Role.PLAYING, "Ready": Role.READY, "Waiting": Role.WAITING}
+
+
+@dataclass(frozen=True)
+class Part:
+    """How one device takes part in a running program."""
+
+    role: Role = Role.FREE
+    # The workloads that have it, or whose guest it is, in the form of `Peripheral.users`.
+    programs: tuple[str, ...] = ()
+    # The claims through which it takes part, each as namespace/name.
+    claims: tuple[str, ...] = ()
+    player: int | None = None
+    # The operator's sentence on why a refused gamepad cannot join.
+    refusal: str = ""
+    # Whether a press of a button gives it a player. That is false while it has a fault.
+    joins_by_press: bool = False
+
+    @property
+    def is_guest(self) -> bool:
+        """Whether the gamepad is lent to a game, with or without a player."""
+        return self.role in _GUESTS.values()
+
+    @property
+    def needs_no_restart(self) -> bool:
+        """Whether the gamepad plays as a guest, can join at once, or may be about to."""
+        return self.role in (Role.PLAYING, Role.READY, Role.PENDING)
+
+    @property
+    def remark(self) -> str:
+        """A few words for a table, such as "guest, player 2"; empty if there is nothing to add."""
+        words = (
+            "guest" if self.is_guest else "",
+            f"player {self.player}" if self.player else "",
+            "waits" if self.role is Role.WAITING else "",
+            "press a button" if self.joins_by_press else "",
+        )
+        return ", ".join(filter(None, words))
+
+    def sentence(self, names: Sequence[str] = ()) -> str:
+        """Return what a user should know about a guest, or about a gamepad that lacks a player.
+
+        `names` replaces the names in `programs`. The result is empty for any other device.
+        """
+        game = ", ".join(names or self.programs)
+        match self.role:
+            case Role.PLAYING:
+                number = f" as player {self.player}" if self.player else ""
+                return f"It is a guest in {game}, and plays{number}."
+            case Role.READY if self.joins_by_press:
+                return f"Press a button on it to join {game} as a guest."
+            case Role.READY:
+                return f"It can join {game} as a guest when it works again."
+            case Role.WAITING:
+                return (
+                    f"It waits as a guest in {game}, because all players are taken. It can take"
+                    " the place of a gamepad that is switched off."
+                )
+            case Role.REPLACED if self.joins_by_press:
+                return f"It has no player in {game} now. Press a button on it to play."
+            case Role.PENDING:
+                return "It is not known yet whether it joins the running game."
+            case _:
+                return self.refusal
+
+
+def part_of(known: Peripheral) -> Part:
+    """Return how a device takes part in a running program, according to its Peripheral."""
+    if known.claims:
+        # A claim that does not number its controllers reports no possible players either.
+        if known.player or not known.possible_players:
+            return Part(Role.CLAIMED, known.users, known.claims, known.player)
+        is_on = known.connected.status == "True" and not known.advice
+        return Part(Role.REPLACED, known.users, known.claims, joins_by_press=is_on)
+    if known.guest.status == "True" and known.guest_claim:
+        # A later operator may have further reasons.
+        role = _GUESTS.get(known.guest.reason, Role.PLAYING if known.player else Role.WAITING)
+        workloads = tuple(dict.fromkeys(map(workload_of, known.guest_pods)))
+        return Part(
+            role,
+            workloads or (f"claim {known.guest_claim}",),
+            (known.guest_claim,),
+            known.player,
+            joins_by_press=role is Role.READY and not known.advice,
+        )
+    if known.guest.status == "False":
+        return Part(Role.REFUSED, refusal=known.guest.message)
+    return Part(Role.PENDING if known.guest.status else Role.FREE)

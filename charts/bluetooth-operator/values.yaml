@@ -51,6 +51,9 @@ encryptedKeys: false
 # docs/how-to/workloads.md. This has no effect unless the API server supports
 # MutatingAdmissionPolicy, as Kubernetes 1.36 does.
 claimByAnnotation: true
+# Lend a free gamepad to the one running game that asks for guests and could have been given it.
+# With false, a pod only ever reads the devices that the scheduler has allocated to its claim.
+guests: true
 # Add metrics, alerts and a dashboard: docs/reference/metrics.md. This needs the CRDs of the
 # Prometheus Operator.
 monitoring: false

@@ -33,6 +33,10 @@ rules:
   - apiGroups: [resource.k8s.io]
     resources: [resourceclaims, deviceclasses]
     verbs: [get]
+  # A free gamepad is lent to a running claim only if today's classes and taints allow that.
+  - apiGroups: [resource.k8s.io]
+    resources: [deviceclasses, devicetaintrules]
+    verbs: [list, watch]
   # It marks the devices in a claim whose pods are evicted, so that no new pod joins it. Claims cannot be
   # selected by their node. The last rule is needed since Kubernetes 1.36.
   - apiGroups: [resource.k8s.io]

@@ -322,6 +322,13 @@ spec:
                   items:
                     type: string
                     maxLength: 317
+                releasedAt:
+                  type: string
+                  format: date-time
+                  description: >-
+                    The time at which the last claim of a gamepad ended. It is not set while a claim
+                    has the gamepad. For a minute after this time, the gamepad is not lent as a
+                    guest.
                 guest:
                   type: object
                   description: >-

@@ -25,6 +25,7 @@ LETTERS=$(printf '\200-\277\303-\341\343-\364')
 URL_CHARACTER="[][A-Za-z0-9$LETTERS.:_~%-]"
 SETTINGS="\
 debugLogs true true|false
+guests false true|false
 namespace.name bluetooth $DNS_LABEL
 web.expose https https|http|none
 web.port 30443 [1-9][0-9]{0,4}
@@ -58,7 +59,7 @@ chosen_components() { for component in $COMPONENTS; do ! is_on "$component" || e
 component_of() {
     case $1 in
         resources.web.*) echo web ;;
-        resources.* | debugLogs) ;;
+        resources.* | debugLogs | guests) ;;
         *) echo "${1%%.*}" ;;
     esac
 }

@@ -59,6 +59,7 @@ YAML
     # bluetoothd gets no such option, because its debug messages contain passkeys (BlueZ,
     # user_passkey_notify_callback in src/adapter.c).
     [ "$(choice debugLogs)" != true ] || container_patch operator command/- --verbose
+    [ "$(choice guests)" != false ] || container_patch operator command/- --guests=false
 }
 
 # The DeviceClass is the administrator's policy. The script creates it if it is missing, and never

@@ -302,6 +302,7 @@ def test_every_value_is_tested_and_documented():
         *OWN_VALUES,
         "claimByAnnotation",
         "debugLogs",
+        "guests",
         "prepareNodeDisconnects",
     }
     # The manual sends its readers to values.yaml, so each value needs a comment directly above it.

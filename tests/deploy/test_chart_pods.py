@@ -136,6 +136,13 @@ def test_debug_logs_and_resources_change_only_their_own_containers():
     assert workloads({"debugLogs": True, "resources": {"web": resources}}) == expected
 
 
+def test_without_guests_only_the_operator_gets_another_option():
+    expected = workloads({})
+    operator = manifests.containers(expected[OPERATOR]["template"]["spec"])["operator"]
+    operator["command"].append("--guests=false")
+    assert workloads({"guests": False}) == expected
+
+
 SCHEMA = "don't meet the specifications of the schema"
 REFUSED = [
     ({"podLabels": {NAME: "a"}}, f"{NAME} itself. Remove it from podLabels."),

@@ -46,6 +46,7 @@ MISTAKES = {
     "resources.uinputrelay.limits.cpu=1": "The containers are: bluetoothd",
     "resources.web.limits.cpu=1": "Add --with web",
     "debugLogs=yes": "An example: --set debugLogs=true",
+    "guests=off": "An example: --set guests=false",
 }
 
 
@@ -64,6 +65,8 @@ def test_a_stored_resource_of_a_component_that_is_off_stops_no_installation(tmp_
 
 PATCHES = {
     "debugLogs=true": [["operator", "--verbose"]],
+    "guests=false": [["operator", "--guests=false"]],
+    "guests=true": [],
     "debugLogs=false resources.relay.limits.cpu=": [],
     "resources.relay.limits.cpu=0.02": [["relay", "0.02"]],
     "resources.relay.requests.memory=0": [["relay", "0"]],

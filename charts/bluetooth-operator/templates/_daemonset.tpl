@@ -97,6 +97,9 @@ prepare-node-{{ .Files.Get "files/prepare-node.sh" | sha256sum | trunc 10 }}
 {{- if and $values.debugLogs (eq $container.name "operator") -}}
 {{- $_ := set $container "command" (append $container.command "--verbose") -}}
 {{- end -}}
+{{- if and (not $values.guests) (eq $container.name "operator") -}}
+{{- $_ := set $container "command" (append $container.command "--guests=false") -}}
+{{- end -}}
 {{- end -}}
 {{- range $name := $values.images.pullSecrets -}}
 {{- $_ := set $.pod "imagePullSecrets" (append ($.pod.imagePullSecrets | default list) (dict "name" $name)) -}}

@@ -97,6 +97,8 @@ class Connection:
         server = self._server
         if path == "/apis/resource.k8s.io":
             return {"versions": [{"version": "v1"}]}
+        if path == "/apis/resource.k8s.io/v1":
+            return {"resources": [{"name": "devicetaintrules"}] if server.has_taint_rules else []}
         if path == "/version":
             return {"major": "1", "minor": server.minor_version}
         plural, name, subresource = _PATH.fullmatch(path).groups()

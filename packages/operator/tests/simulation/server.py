@@ -18,8 +18,9 @@ KINDS = {
     for kind in (
         *("Adapter", "Peripheral", "PairingRequest", "Secret", "Lease", "Node", "Namespace"),
         *("ResourceSlice", "ResourceClaim", "Event", "CustomResourceDefinition"),
+        "DeviceTaintRule",
     )
-}
+} | {"deviceclasses": "DeviceClass"}
 # These are not part of `objects` and `history`, which tests compare.
 BACKGROUND = ("Lease", "ResourceSlice", "Event")
 
@@ -40,6 +41,7 @@ class Server:
 
     available = True
     minor_version = "37"
+    has_taint_rules = True
 
     def __init__(self) -> None:
         self.stored: dict[Key, Any] = {}

@@ -35,13 +35,14 @@ class Selector:
     expression: str
     root: Node
 
-    def matches(self, device: Mapping[str, Any] | Map) -> bool:
+    def matches(self, device: Mapping[str, Any] | Map, *, cost_limit: int = COST_LIMIT) -> bool:
         """Return whether the selector matches the device.
 
         `device` is a mapping as in a ResourceSlice, with the additional key `driver`. Raises
-        `EvaluationError` or `AbortedError` if the scheduler would abort the allocation.
+        `EvaluationError` or `AbortedError` if the scheduler would abort the allocation. Pass a
+        lower `cost_limit` than the scheduler's to get `CostExceededError` earlier.
         """
-        return matches_metered(self, device, Meter(COST_LIMIT))
+        return matches_metered(self, device, Meter(cost_limit))
 
 
 def matches_metered(selector: Selector, device: Mapping[str, Any] | Map, meter: Meter) -> bool:

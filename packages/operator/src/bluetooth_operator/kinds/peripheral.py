@@ -14,6 +14,8 @@ from .liken_status import LikenPeripheral, split_peripheral
 from .metadata import Metadata, address_named, parse_address, parse_metadata
 from .player_request import PlayerRequest, parse_player_request
 
+MAX_PODS = 256  # in a list of the status, as in the CRD
+
 
 @dataclass(frozen=True, slots=True)
 class PeripheralSpec:
@@ -73,6 +75,7 @@ class PeripheralStatus:
     types_letters: bool | None = renamed("typesLetters", None)
     claims: tuple[str, ...] = ()
     pods: tuple[str, ...] = ()
+    released_at: str = renamed("releasedAt", "")
     guest: GuestStatus | None = None
     player: int | None = None
     possible_players: tuple[int, ...] = renamed("possiblePlayers", ())

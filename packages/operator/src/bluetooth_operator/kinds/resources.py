@@ -1,4 +1,4 @@
-"""The API group, version and names of the operator's three custom resources, for the client."""
+"""The API group, version and names of the operator's custom resources, and of DeviceTaintRules."""
 
 from __future__ import annotations
 
@@ -16,3 +16,7 @@ PERIPHERALS = Resource(
     managed_fields_with=names.PLAYER_ANNOTATION,
 )
 PAIRINGREQUESTS = Resource(names.GROUP, names.VERSION, "pairingrequests", "PairingRequest")
+# The client uses whichever version of this kind the API server has.
+DEVICETAINTRULES = Resource(
+    "resource.k8s.io", "v1", "devicetaintrules", "DeviceTaintRule", namespaced=False
+)

@@ -96,13 +96,16 @@ def request_events(before: PairingRequestStatus, after: PairingRequestStatus) ->
 def peripheral_events(before: PeripheralStatus, after: PeripheralStatus) -> Iterator[Event]:
     """Yield the events for a change of a Peripheral's status.
 
-    They report changes of the bond, the input nodes and the connection, and a battery that has
-    become low. Ordinary sleeping and waking cause no event.
+    They report changes of the bond, the input nodes and the connection, a new loan, and a battery
+    that has become low. Ordinary sleeping and waking cause no event.
     """
     for old, new in _changes(before.conditions, after.conditions):
         if new.status != "Unknown" and _is_notable(old, new):
             is_fine = new.holds and new.reason != Reason.PARTLY_LOST
             yield Event(new.reason, new.message, not is_fine and new.reason not in _EXPECTED)
+    if after.guest and after.guest.claim != (before.guest and before.guest.claim):
+        pods = f" Its pods are: {', '.join(after.guest.pods)}." if after.guest.pods else ""
+        yield Event("Lent", f"The gamepad is lent to claim {after.guest.claim} as a guest.{pods}")
     was_low = before.last_battery is not None and before.last_battery.low
     if after.last_battery is not None and after.last_battery.low and not was_low:
         note = f"The battery is at {after.last_battery.percentage} %. Charge the device."
@@ -137,8 +140,10 @@ def _is_notable(old: Condition | None, new: Condition) -> bool:
     """Return whether the change of a Peripheral's condition deserves a Kubernetes event.
 
     Ordinary sleeping and waking do not, nor do most changes of Ready, which only repeat another
-    condition. `old` is None if the condition is new.
+    condition. Guest changes all the time during a game. `old` is None if the condition is new.
     """
+    if new.type == "Guest":
+        return False
     if new.type == "Ready":
         return new.reason in _ONLY_IN_READY
     if new.type != "Connected":

@@ -13,9 +13,10 @@ from dataclasses import replace
 from bluezclient import Link, readable
 
 from .. import names
+from ..claims.input_kind import GAMEPAD
 from ..kinds.bond_secret import secret_name
 from ..kinds.conditions import Condition, condition, rfc3339, settle
-from ..kinds.peripheral import Peripheral, PeripheralStatus
+from ..kinds.peripheral import MAX_PODS, Peripheral, PeripheralStatus
 from ..kinds.reasons import Reason
 from ..kinds.resources import PAIRINGREQUESTS, PERIPHERALS
 from ..world import World
@@ -30,9 +31,11 @@ from .actions import (
     WriteStatus,
 )
 from .claims.eviction_after_device_change import HOW_TO_RESTART, reason_to_evict
+from .claims.guest_status import guest_condition, guest_status
 from .claims.input_ready import input_ready
 from .claims.player_numbers import player_of, seats_by_player
 from .claims.readers import reserved_for, why_withheld
+from .claims.releases import released_at
 from .claims.tolerations import has_expired
 from .controllers.battery import battery, last_battery, recorded_battery
 from .controllers.blocking import awaits_restart
@@ -51,8 +54,6 @@ from .radios.restart_pending_condition import waiting_reset, waiting_restart
 from .storage.bonds_removed_by_others import missing_bond_message
 from .storage.radio_readiness import is_starting, to_load
 from .storage.saving_to_secrets import saving_problem
-
-MAX_PODS = 256  # as in the CRD
 
 
 def peripherals(world: World) -> Iterator[Action]:
@@ -197,6 +198,8 @@ def _base_status(world: World, peripheral: Peripheral, controller: Controller) -
     prepared = world.claims_on(controller.address)
     claims = tuple(sorted(str(claimed.claim) for claimed in prepared))
     paired_at, request = _pairing(world, controller, known)
+    input_kind = input_kind_of(world, controller.address)
+    released = released_at(world, controller.address) if input_kind == GAMEPAD else None
     return PeripheralStatus(
         address=controller.address.colons,
         device_name=(device.name if device else None) or known.device_name,
@@ -207,10 +210,12 @@ def _base_status(world: World, peripheral: Peripheral, controller: Controller) -
         battery=battery(world, controller),
         last_battery=last_battery(world, controller),
         inputs=classes_of(world, controller),
-        input_kind=input_kind_of(world, controller.address),
+        input_kind=input_kind,
         types_letters=types_letters(world, controller) or None,
         claims=claims,
         pods=_pods(world, peripheral, claims),
+        released_at=rfc3339(released) if released else "",
+        guest=guest_status(world, peripheral),
         player=player_of(world, controller.address),
         possible_players=tuple(sorted(seats_by_player(world, controller.address))),
         last_connected_at=last_connected_at(world, controller),
@@ -259,7 +264,8 @@ def conditions_of(
 ) -> tuple[Condition, ...]:
     """Return the desired conditions of a Peripheral.
 
-    Their order is Ready, Bonded, BondStored, InputReady, Connected, and after a fault Stable.
+    Their order is Ready, Bonded, BondStored, InputReady, Connected, and after a fault Stable. Guest
+    comes last.
     """
     link = world.bluez.links.get((controller.adapter, controller.address))
     needed = (
@@ -268,8 +274,10 @@ def conditions_of(
         input_ready(world, controller),
     )
     connected = connected_condition(world, controller)
-    unstable = filter(None, [stability(world, controller)])
-    return (_ready(world, peripheral, controller, needed), *needed, connected, *unstable)
+    optional = filter(
+        None, [stability(world, controller), guest_condition(world, controller.address)]
+    )
+    return (_ready(world, peripheral, controller, needed), *needed, connected, *optional)
 
 
 def _ready(

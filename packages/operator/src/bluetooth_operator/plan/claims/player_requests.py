@@ -22,7 +22,8 @@ from ...world import World
 from ..actions import Annotate
 from ..controllers.controller import Controller, controllers, is_reachable
 from ..events import Event
-from .player_groups import player_groups
+from .loans import loan_of
+from .player_groups import group_of
 from .player_numbers import number_of, player_of, seats_by_player
 
 # A request expires after this many seconds, so that one which was made while the operator was down
@@ -54,9 +55,10 @@ def answers(world: World) -> Iterator[Annotate]:
             continue
         seats = seats_by_player(world, controller.address)
         events: tuple[Event, ...] = ()
-        is_only_choice = list(seats) == [request.player]
+        is_only_choice = list(seats) == [request.player] == [player_of(world, controller.address)]
         if is_only_choice or _is_granted(world, controller.address, request):
-            is_shown = all(_shows_player(world, address) for address in seats.values())
+            group = (controller.address, *group_of(world, controller.address))
+            is_shown = all(_shows_player(world, address) for address in group)
             if not is_shown and not _has_expired(world, request):
                 continue
         elif obstacle := _obstacle(world, controller, request):
@@ -68,7 +70,7 @@ def answers(world: World) -> Iterator[Annotate]:
 
 def _seat(world: World, address: Address, request: PlayerRequest) -> str:
     """Return the seat with the requested number in a gamepad's group, even without the relay."""
-    group = next((group for group in player_groups(world) if address in group), ())
+    group = group_of(world, address)
     return next((seat.colons for seat in group if number_of(world, seat) == request.player), "")
 
 
@@ -87,13 +89,18 @@ def _obstacle(world: World, controller: Controller, request: PlayerRequest) -> s
             f"The request for player {request.player} was not granted within {LIFETIME:.0f}"
             " seconds. Ask again."
         )
-    if player_of(world, controller.address) is None:
+    if player_of(world, controller.address) is None and not group_of(world, controller.address):
         return "The device has no player number, because no pod uses it as a numbered player."
-    if world.relay is None:
-        return ""  # the relay may be restarting
+    state = world.relay_state(controller.address)
+    if world.relay is None or (loan_of(world, controller.address) and not state.guest):
+        return ""  # the relay may be restarting, or may not know the loan yet
     if not is_reachable(world, controller):
         return "The gamepad is off. Switch it on, and ask again."
     possible = sorted(seats_by_player(world, controller.address))
+    if not possible and state.guest:
+        return (
+            "A guest cannot take the player of a claimed gamepad that is on. Switch that one off."
+        )
     if not possible:
         return "The relay is too old to change a player on request. Update it."
     if request.player not in possible:

@@ -30,6 +30,7 @@ from ..controllers.snapshots import snapshots_of
 from ..controllers.switching_off import idle_timeout
 from ..controllers.wake_press import gets_wake_press, is_awake
 from .device_limit import relayed_devices
+from .loans import loan_of
 from .player_groups import disconnected_by, player_groups
 from .player_requests import wanted_seat
 from .readers import may_forward
@@ -70,11 +71,14 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
     peripheral = world.objects.peripherals.get(controller.address)
     is_forwarded = may_forward(world, controller.address)
     claims = world.claims_on(controller.address) if is_forwarded else ()
-    parameters = [claimed.parameters for claimed in claims]
+    loan = loan_of(world, controller.address)
+    parameters = [loan.parameters] if loan else [claimed.parameters for claimed in claims]
     kind = input_kind_of(world, controller.address)
     nodes = (
-        DesiredNode(snapshot, event_types(snapshot, parameters, kind))
-        for snapshot in snapshots_of(world, controller)
+        DesiredNode(
+            snapshot, event_types(snapshot, () if loan and index != loan.node else parameters, kind)
+        )
+        for index, snapshot in enumerate(snapshots_of(world, controller))
     )
     # The relay does not replace the mirrors of a prepared claim. From then on, this setting only
     # decides whether their force feedback reaches the motors.
@@ -100,6 +104,7 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
         wanted_seat=wanted_seat(world, controller),
         cable=may_use_cable(world, controller),
         disconnected_by=disconnected_by(world, controller),
+        guest=loan is not None,
     )
 
 

@@ -65,7 +65,7 @@ def devices(world: World) -> tuple[Device, ...]:
     claimed = {claimed.address for claimed in world.prepared} | _addresses(world.refused_devices)
     moved_away = sorted(claimed - listed)
     return (
-        *(_controller(world, controller) for controller in preferred(world)),
+        *(device_of(world, controller) for controller in preferred(world)),
         *(_moved_away(address) for address in moved_away),
         *buses,
     )
@@ -93,7 +93,7 @@ def _moved_away(address: Address) -> Device:
     )
 
 
-def _controller(world: World, controller: Controller) -> Device:
+def device_of(world: World, controller: Controller) -> Device:
     """Return the slice entry for a controller, with its attributes and taints."""
     peripheral = world.objects.peripherals.get(controller.address)
     alias = as_typed(peripheral.spec.alias) if peripheral else ""

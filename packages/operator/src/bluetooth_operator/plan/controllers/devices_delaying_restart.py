@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from bluezclient import Address, classify
 
 from ...world import World, derived
+from ..claims.loans import is_used_by_pod
 from .controller import Controller, controllers
 
 MAX_LISTED = 8  # devices in one message
@@ -21,9 +22,9 @@ MAX_LISTED = 8  # devices in one message
 def devices_in_use(world: World) -> tuple[Controller, ...]:
     """Return the connected devices of this node that a pod uses.
 
-    A device is in use if it is in a prepared claim, or if it is a speaker and a pod has claimed its
-    radio for playing sound (the media bus). A device does not count if bluetoothd shows it as
-    connected although its link no longer works.
+    A device is in use if it is in a prepared claim or is lent to one, or if it is a speaker and a
+    pod has claimed its radio for playing sound (the media bus). A device does not count if
+    bluetoothd shows it as connected although its link no longer works.
     """
     return tuple(controller for controller in controllers(world) if _is_in_use(world, controller))
 
@@ -39,7 +40,7 @@ def _is_in_use(world: World, controller: Controller) -> bool:
         return False
     is_speaker = "audioSink" in classify.profile_flags(device.uuids)
     has_sound = is_speaker and controller.adapter in world.claimed_buses
-    return has_sound or bool(world.claims_on(controller.address))
+    return has_sound or is_used_by_pod(world, controller.address)
 
 
 def waiting_for(world: World, these: Sequence[Controller]) -> str:

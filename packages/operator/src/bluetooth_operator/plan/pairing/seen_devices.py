@@ -62,7 +62,8 @@ def _used_on(world: World, request: PairingRequest, text: str) -> str:
     known = None if address is None else world.objects.peripherals.get(address)
     if known is None or known.adapter == request.adapter:
         return ""
-    return known.status.node if known.status.connected and known.status.claims else ""
+    is_used = known.status.claims or known.status.guest
+    return known.status.node if known.status.connected and is_used else ""
 
 
 def warning(world: World, request: PairingRequest, addresses: Iterable[str]) -> str:

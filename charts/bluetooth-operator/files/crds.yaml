@@ -1064,6 +1064,12 @@ spec:
                 maxItems: 32
                 type: array
                 x-kubernetes-list-type: atomic
+              releasedAt:
+                description: The time at which the last claim of a gamepad ended.
+                  It is not set while a claim has the gamepad. For a minute after
+                  this time, the gamepad is not lent as a guest.
+                format: date-time
+                type: string
               request:
                 description: The PairingRequest through which the device was paired,
                   as namespace/name.

@@ -73,6 +73,14 @@ rules:
 - apiGroups:
   - resource.k8s.io
   resources:
+  - deviceclasses
+  - devicetaintrules
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - resource.k8s.io
+  resources:
   - resourceclaims
   verbs:
   - list

@@ -185,7 +185,7 @@ async def test_pair_offers_the_restart_and_the_friend_with_the_lower_address_is_
         terminal.press((await expect(terminal, rf"(?:HEARD|ago) (\w) [^:]*{friend.address}"))[1])
         await expect(terminal, "Give it a name")
         terminal.press("\n")
-        await expect(terminal, r"has room for it. Restart it now\?")
+        await expect(terminal, r"waits as a guest.*--keep-room.*has room for it. Restart it now\?")
         assert [it["metadata"]["uid"] for it in await game.client.list(PODS, game.room)] == [
             game.pod["metadata"]["uid"]
         ]

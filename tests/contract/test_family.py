@@ -157,16 +157,16 @@ async def has_no_wish(pad):
     )
 
 
-async def pair_and_restart(plugin, friend):
+async def pair_as_guest(plugin, friend):
     with plugin.start("pair", "-n", friend.namespace) as terminal:
         await expect(terminal, "The window closes in")
         await friend.controller.advertise()
         terminal.press((await expect(terminal, rf"(?:HEARD|ago) (\w) [^:]*{friend.address}"))[1])
         await expect(terminal, "Give it a name")
         terminal.press("\n")
-        await expect(terminal, r"Restart it now\?")
-        terminal.press("y\n")
+        await expect(terminal, r"Press a button on it to join \S+/retroarch as a guest")
         await succeed(terminal)
+    assert "restart" not in terminal.plain.lower()
 
 
 async def test_nobody_is_swapped_in_a_game_and_a_spare_gamepad_becomes_player_1(
@@ -203,12 +203,16 @@ async def test_nobody_is_swapped_in_a_game_and_a_spare_gamepad_becomes_player_1(
     await retroarch.has_players((green, 1), (blue, 2))
     await retroarch.lists((green, 1), (blue, 2))
 
-    # Green and Red play, against the order of their pairing, and the game restarts for a friend.
+    # Green and Red play, against the order of their pairing, and a friend takes Blue's place.
     await switch_off(blue)
     await switch_on(red)
     await retroarch.has_players((red, 2), (green, 1))
     friend = await stage.controller("friend", DualSense, DUALSENSE)
-    await pair_and_restart(plugin, friend)
+    await pair_as_guest(plugin, friend)
+    await retroarch.has_players((friend, 3), (red, 2), (green, 1))
+
+    # A restart keeps all three players.
+    await game.kubectl("rollout", "restart", "deployment/retroarch")
     await retroarch.starts()
     await retroarch.has_players((friend, 3), (red, 2), (green, 1))
     await game.kubectl("delete", "deployments", "--all")

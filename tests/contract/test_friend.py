@@ -4,6 +4,8 @@ The shards run this with and without device taints.
 """
 
 import pytest
+from bluetooth_operator.kinds.resources import PERIPHERALS
+from kubectl_bluetooth.model.objects import Condition
 
 from harness.bluetooth.controllers import DualSense
 from harness.scenario.plugin import expect, succeed
@@ -17,6 +19,11 @@ pytestmark = [
     pytest.mark.asyncio(loop_scope="module"),
     pytest.mark.timeout(1200),
 ]
+
+
+def cannot_join(peripheral):
+    """The owner has the only player, or the friend's own claim has ended too recently."""
+    return Condition.of(peripheral, "Guest").reason in ("Waiting", "RecentlyClaimed")
 
 
 @pytest.mark.parametrize(
@@ -40,6 +47,7 @@ async def test_the_game_goes_on_when_the_friend_has_left(game, stage, plugin, tm
     await owner.press()
     await game.plugin("unblock", friend.address)
     await friend.wake()
+    await friend.wait_for("that it cannot join", PERIPHERALS, friend.name, cannot_join)
     (room_left,) = await doctor(plugin, tmp_path, "has room for it")
     await run_as_printed(game, room_left["command"])
     await game.has_one_pod("Running")

@@ -1,6 +1,7 @@
 """A child switches from Kodi to a game and back on a phone, and a friend joins with a new pad.
 
 Kodi has only the pad Red, which falls asleep during the film. The game has to get it all the same.
+The friend joins a game that keeps room at once, and any other game by a restart.
 """
 
 import asyncio
@@ -84,7 +85,24 @@ async def pair_on_the_page(phone, friend):
     await phone.tap("Done")
 
 
-@pytest.mark.parametrize("is_revived", [False, True], ids=["plain", "after helm upgrade"])
+async def join_as_guest(phone, game, friend):
+    """The friend becomes player 3 in the pod that runs already."""
+    assert "Restart" not in await phone.sees("Press a button on it to join game as a guest")
+    await game.presses(friend, 3)
+    await phone.sees("It is player 3 in game, as a guest")
+
+
+async def join_by_restart(phone, game, *players):
+    """Both players are taken, and the revived Kodi waits for one of their pads."""
+    await phone.sees("It waits as a guest in game.*Restart game to use it.*--keep-room")
+    await phone.tap("Restart game to use it")
+    assert "This closes kodi" in await phone.sees(r"Restart game\?")
+    await phone.tap("Restart")
+    await phone.sees("game has DualSense.*You can use it now")
+    await game.restarts_with(*players)
+
+
+@pytest.mark.parametrize("is_revived", [False, True], ids=["keep room", "after helm upgrade"])
 async def test_from_the_film_to_the_game_and_back(
     phone,
     game,
@@ -106,14 +124,16 @@ async def test_from_the_film_to_the_game_and_back(
     await game.has_one_pod("Running")
     await deploy(game, "game", large_programs_image, "python3 /start/sdl.py 3")
     await game.kubectl("scale", "deployment/game", "--replicas=0")
-    await game.plugin("use", "game", "--players=4")
+    await game.plugin("use", "game", "--players=4", *([] if is_revived else ["--keep-room"]))
     await phone.tap("Controllers")
     await phone.sees(r"game\s+Stopped.*kodi\s+Running\s+It has Red\.")
     await red.sleep()
     await phone.sees(r"kodi\s+Running\s+It has Red \(off\)\.")
 
     await play(phone, "game", closes="kodi", gets=r"Red \(off\)", has=r"Blue, Red \(off\)")
-    await game.restarts_with(blue, red)
+    await game.has_one_pod("Running")
+    await game.prints(f"found {2 if is_revived else 4} gamepads")
+    await game.presses(blue, 1)
     await red.wake()
     await game.presses(red, 2)
     if is_revived:
@@ -122,14 +142,12 @@ async def test_from_the_film_to_the_game_and_back(
         await phone.sees(r"kodi\s+Not ready")
 
     await pair_on_the_page(phone, friend)
-    await phone.tap("Restart game to use it")
-    assert ("This closes kodi" in await phone.sees(r"Restart game\?")) is is_revived
-    await phone.tap("Restart")
-    await phone.sees("game has DualSense.*You can use it now")
-    await game.restarts_with(blue, red, friend)
-
     if is_revived:
+        await join_by_restart(phone, game, blue, red, friend)
         await game.helm("upgrade", "kodi", tmp_path)
+    else:
+        await join_as_guest(phone, game, friend)
+
     await play(phone, "kodi", closes="game", gets="Red", has="Red")
     await game.has_one_pod("Running")
     await taps_until(game, red, r'BUTTON \[ 0 \] on "DualSense.*" pressed')

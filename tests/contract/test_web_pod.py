@@ -135,6 +135,6 @@ async def test_a_friends_pad_reaches_the_game_without_kubectl(
     await game.restarts_with(the_gamepad)
 
     path = await phone.pair(friend, "Friend")
-    offer = await phone.sees(path, r'href="([^"]+)">Restart game to use it')
+    offer = await phone.sees(path, r'(?s)waits as a guest.*href="([^"]+)">Restart game to use it')
     await phone.sees(await phone.post(offer[1]), "(?s)game has <bdi>Friend.*You can use it now")
     await game.restarts_with(the_gamepad, friend)

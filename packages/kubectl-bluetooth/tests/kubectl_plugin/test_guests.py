@@ -69,11 +69,11 @@ def known_of(made, word="blue"):
 
 # The household, and a pad -> its cell USED BY in `list`, and a pattern for what doctor says.
 PARTS = {
-    "it plays": (replacement(), "blue", "games/game (guest, player 1)", "guest in games/game, and plays as player 1"),
+    "it plays": (replacement(), "blue", "games/game (guest, player 1)", "player 1 in games/game, as a guest"),
     "a press joins it": (home("blue red:off", "Ready"), "blue", "games/game (guest, press a button)", "Press a button on it to join games/game"),
     "it waits": (home("red blue", "Waiting"), "blue", "games/game (guest, waits)", "waits as a guest in games/game"),
     "a later reason": (home("red blue", "Queued"), "blue", "games/game (guest, waits)", "waits as a guest"),
-    "it is not decided": (home("red blue", "Pending"), "blue", "-", "not known yet"),
+    "it is not decided": (home("red blue", "Pending"), "blue", "-", f"not known yet.*{WHY}"),
     "it is refused": (home("red blue", "Disabled"), "blue", "-", f"no program has it. {WHY}$"),
     "no game takes guests": (home("red blue", ""), "blue", "-", "no program has it.$"),
     "the replaced pad is off": (replacement(), "red", "games/game", "games/game has it.$"),
@@ -195,7 +195,7 @@ def with_annotations(made, annotations):
 ROOMY = {GUESTS: "pad", KEEP_ROOM: "pad"}
 # The household -> a pattern, whether a restart is offered, and whether --keep-room is mentioned.
 PAIRINGS = {
-    "it plays": (replacement(), "plays as player 1", False, False),
+    "it plays": (replacement(), "It is player 1 in games/game", False, False),
     "a press joins it": (home("blue red:off", "Ready"), "Press a button on it to join", False, False),
     "it waits": (home("red blue", "Waiting"), "all players are taken", True, True),
     "it waits in a claim that keeps room": (with_annotations(home("red blue", "Waiting"), ROOMY), "all players are taken", True, False),

@@ -44,7 +44,7 @@ def game(api):
 
 # The reason -> what the pad's page says, whether it offers a restart and mentions --keep-room.
 PARTS = {
-    "Playing": ("It is a guest in game, and plays as player 2.", False, False),
+    "Playing": ("It is player 2 in game, as a guest.", False, False),
     "Ready": ("Press a button on it to join game as a guest.", False, False),
     "Pending": ("It may be able to join the running game.", False, False),
     "Waiting": ("It waits as a guest in game, because all players are taken.", True, True),
@@ -103,7 +103,7 @@ async def test_a_claimed_pad_without_a_player_is_told_to_press_a_button(closed, 
     put_friend(api, "Playing", player=1)
     page = (await (await closed.open()).call("GET", "/")).page
     assert "It has no player in game now. Press a button on it to play." in page
-    assert re.search(r"It has <bdi>Red</bdi>\.\s+<bdi>Blue</bdi> plays as a guest\.", page)
+    assert re.search(r"It has <bdi>Red</bdi>\.\s+<bdi>Blue</bdi> is a guest\.", page)
     assert "Player 1 is off" not in page
 
 

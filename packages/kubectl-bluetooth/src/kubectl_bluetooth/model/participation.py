@@ -44,8 +44,8 @@ class Part:
     # The claims through which it takes part, each as namespace/name.
     claims: tuple[str, ...] = ()
     player: int | None = None
-    # The operator's sentence on why a refused gamepad cannot join.
-    refusal: str = ""
+    # The operator's sentence on why a gamepad cannot join, or on what the decision waits for.
+    message: str = ""
     # Whether a press of a button gives it a player. That is false while it has a fault.
     joins_by_press: bool = False
 
@@ -78,8 +78,8 @@ class Part:
         game = ", ".join(names or self.programs)
         match self.role:
             case Role.PLAYING:
-                number = f" as player {self.player}" if self.player else ""
-                return f"It is a guest in {game}, and plays{number}."
+                number = f"player {self.player}" if self.player else "a player"
+                return f"It is {number} in {game}, as a guest."
             case Role.READY if self.joins_by_press:
                 return f"Press a button on it to join {game} as a guest."
             case Role.READY:
@@ -92,9 +92,9 @@ class Part:
             case Role.REPLACED if self.joins_by_press:
                 return f"It has no player in {game} now. Press a button on it to play."
             case Role.PENDING:
-                return "It is not known yet whether it joins the running game."
+                return f"It is not known yet whether it joins the running game. {self.message}"
             case _:
-                return self.refusal
+                return self.message
 
 
 def part_of(known: Peripheral) -> Part:
@@ -116,6 +116,7 @@ def part_of(known: Peripheral) -> Part:
             known.player,
             joins_by_press=role is Role.READY and not known.advice,
         )
-    if known.guest.status == "False":
-        return Part(Role.REFUSED, refusal=known.guest.message)
-    return Part(Role.PENDING if known.guest.status else Role.FREE)
+    if not known.guest.status:
+        return Part(Role.FREE)
+    role = Role.REFUSED if known.guest.status == "False" else Role.PENDING
+    return Part(role, message=known.guest.message)

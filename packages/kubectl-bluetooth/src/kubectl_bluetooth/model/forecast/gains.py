@@ -101,7 +101,7 @@ def _more_controllers(
         text = f"It has {off[0]}, which is off, while {first} is on and free."
     else:
         text = f"{first} is on and free, and the claim has room for it."
-    sentences = " ".join(filter(None, (text, part.refusal, _AT_START)))
+    sentences = " ".join(filter(None, (text, part.message, _AT_START)))
     yield Gain(concerned, "problem", sentences, not playing, takes_guest)
 
 

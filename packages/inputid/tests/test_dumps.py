@@ -317,7 +317,7 @@ PASTES = {
     "coloured": each_line(lambda _, line: f"\x1b[01;31m\x1b[K{line}\x1b[m"),
     "from a forum": lambda text: text.replace(" ", "\xa0").replace('"', "&quot;"),
     "in a report": lambda text: f"My pad: dead.\n```\n$ sudo it\n{text}```\nThanks!\n",
-    "in UTF-16": lambda text: dumps.decode(text.replace("\n", "\r\n").encode("utf-16")),
+    "from Windows": lambda text: dumps.decode(text.replace("\n", "\r\n").encode("utf-8-sig")),
 }
 
 
@@ -329,6 +329,13 @@ def described(text):
 @pytest.mark.parametrize("text", [PROC_64, EVEMU, LIBINPUT, EVTEST], ids=range(4))
 def test_a_pasted_dump_has_the_devices_of_the_clean_one(text, paste) -> None:
     assert described(PASTES[paste](text)) == described(text)
+
+
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "utf-16-be"])
+@pytest.mark.parametrize("text", [PROC_64, EVEMU, LIBINPUT, EVTEST], ids=range(4))
+def test_a_dump_in_utf_16_is_refused_with_that_cause(text, encoding) -> None:
+    with pytest.raises(dumps.DumpError, match="is not text in UTF-8"):
+        dumps.read(dumps.decode(text.encode(encoding)))
 
 
 @pytest.mark.parametrize("prefix", ["{}-", "{}:", "{:6}\t", "/proc/bus/input/devices-{}-"])

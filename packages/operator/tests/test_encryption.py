@@ -145,10 +145,17 @@ def test_each_key_of_a_name_is_tried_and_the_second_is_reported(build, keyring, 
     assert keyring(OLD).parse(RawObject(encrypted(both, bond))).files == bond.files
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "cp1252"])
 def test_a_key_file_from_windows_has_the_same_keys(encoding, keyring, tmp_path):
-    (tmp_path / "saved").write_bytes(f"{OLD} \r\n  # old\r\n".encode(encoding))
+    (tmp_path / "saved").write_bytes(f"    {OLD} \r\n  # früher\r\n".encode(encoding))
     assert Keyring.read(tmp_path / "saved") == keyring(OLD)
+
+
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le"])
+def test_a_key_file_in_utf_16_is_refused_with_that_cause(encoding, tmp_path):
+    (tmp_path / "saved").write_text(OLD, encoding)
+    with pytest.raises(KeyFileError, match="is not text in UTF-8"):
+        Keyring.read(tmp_path / "saved")
 
 
 @given(st.lists(st.sampled_from([OLD, NEW, "plain", "# format ", "9", " ", "\n"]) | st.text()))

@@ -51,7 +51,7 @@ UNDERSTOOD = {
 }
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 @pytest.mark.parametrize("end", ["\n", " \r\n"])
 @pytest.mark.parametrize(("text", "expected"), UNDERSTOOD.items())
 def test_a_line_with_one_clear_meaning_is_written_as_bluetoothd_wants_it(
@@ -94,6 +94,14 @@ def test_any_other_line_is_left_out_and_reported_and_hides_no_default(line, reas
     assert written(settings) == {*DEFAULTS, "main.conf General DebugKeys=false"}
     (problem,) = settings.problems
     assert problem.startswith(f'Line 3 of main.conf, "{line}", is left out. {reason}')
+
+
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le"])
+def test_an_entry_in_utf_16_is_reported_once_and_hides_no_other_entry(encoding):
+    main = "[General]\nFastConnectable=true\n".encode(encoding)
+    settings = check({"main.conf": main, "input.conf": b"[General]\nIdleTimeout=30"})
+    assert settings.problems == ('The entry "main.conf" is left out. Save it as text in UTF-8.',)
+    assert written(settings) - DEFAULTS == {"input.conf General IdleTimeout=30"}
 
 
 def test_an_entry_with_another_name_is_reported():

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import codecs
 import re
 from typing import NamedTuple
 
@@ -41,11 +40,10 @@ class Line(NamedTuple):
 
 
 def decode(data: bytes) -> str:
-    """Return the text of a file in UTF-8, or in UTF-16 as PowerShell writes it."""
+    """Return the text of a file in UTF-8. Other bytes are replaced, because a name can have any."""
     if len(data) > MAX_BYTES:
         raise DumpError(f"has more than {MAX_BYTES >> 20} MiB; the beginning is enough")
-    is_wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    return data.decode("utf-16" if is_wide else "utf-8", "replace")
+    return data.decode("utf-8-sig", "replace")
 
 
 def lines_of(text: str) -> list[Line]:

@@ -23,8 +23,6 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Self, cast
 
-from draplugin.api import FileError, read_text
-
 from .. import names
 from ..kinds.bond_secret import StoredBond, parse_secret
 from ..kinds.formats import format_problem
@@ -33,6 +31,7 @@ from ..kinds.json_conversion import RawObject
 DATA_KEY = "data-key"
 PLAIN = "plain"
 _NONCE = 12  # bytes
+_LARGEST_FILE = 64 * 2**20  # bytes
 _KEY = 32  # bytes
 # The name of a key is also the value of a label.
 _NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?")
@@ -146,10 +145,13 @@ NO_KEYS = Keyring()
 
 def _lines(path: Path) -> list[str]:
     with path.open("rb") as file:
-        try:
-            return [line.strip() for line in read_text(file).splitlines()]
-        except FileError as error:
-            raise KeyFileError(f"{path} {error}") from None
+        data = file.read(_LARGEST_FILE + 1)
+    if len(data) > _LARGEST_FILE:
+        raise KeyFileError(f"{path} has more than {_LARGEST_FILE >> 20} MiB")
+    # A comment may contain any bytes, but only a binary file or one in UTF-16 contains a zero.
+    if b"\0" in data:
+        raise KeyFileError(f"{path} is not text in UTF-8; save it as UTF-8")
+    return [line.strip() for line in data.decode("utf-8-sig", "replace").splitlines()]
 
 
 def _parse(place: str, entry: list[str]) -> tuple[str, bytes]:

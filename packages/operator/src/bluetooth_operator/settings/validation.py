@@ -60,6 +60,9 @@ def check(entries: Mapping[str, bytes]) -> Settings:
         for name in sorted(entries.keys() - {MAIN, INPUT, IDLE_TIMEOUT})
     ]
     for file in (MAIN, INPUT):
+        if b"\0" in entries.get(file, b""):  # as in UTF-16
+            problems.append(f'The entry "{file}" is left out. Save it as text in UTF-8.')
+            continue
         for number, group, line in _lines(entries.get(file, b"")):
             place = f'Line {number} of {file}, "{readable(line)[:_MAX_QUOTED]}", is left out.'
             try:
@@ -76,7 +79,7 @@ def check(entries: Mapping[str, bytes]) -> Settings:
     if timeout is None:
         problems.append(
             f'The entry "{IDLE_TIMEOUT}" is left out. It must be 0, or a number of seconds from'
-            f" {_IDLE_TIMEOUTS[0]} to {_IDLE_TIMEOUTS[-1]}."
+            f" {_IDLE_TIMEOUTS[0]} to {_IDLE_TIMEOUTS[-1]}, as text in UTF-8."
         )
     return Settings(values, tuple(problems), timeout or 0)
 
@@ -93,8 +96,7 @@ def _lines(content: bytes) -> Iterator[tuple[int, str, str]]:
 
     Empty lines, comments and the headers of groups are skipped.
     """
-    is_wide = content.startswith((b"\xff\xfe", b"\xfe\xff"))  # as Windows PowerShell writes it
-    text = content.decode("utf-16" if is_wide else "utf-8-sig", "replace")
+    text = content.decode("utf-8-sig", "replace")
     group = ""
     for number, line in enumerate(map(str.strip, re.split("\r\n?|\n", text)), 1):
         if header := re.fullmatch(r"\[\s*(\w+)\s*\]\s*([#;].*)?", line):

@@ -230,8 +230,19 @@ def test_defaults_are_those_of_the_server() -> None:
             "k0: &k0 1\n" + "".join(f"k{i + 1}: &k{i + 1} [*k{i}, *k{i}]\n" for i in range(40)),
             "aliases stand for more",
         ),
-        ("a: &a [*a]", "no complete anchor"),
+        ("a: &a [*a]", "aliases stand for more"),
+        (f"a: &a {'x' * 100_000}\nb: [{'*a,' * 1000}]", "aliases stand for more"),
+        ("a: " + "[" * 101 + "]" * 101, "nested more than 100 levels"),
+        ("a: &a " + "[" * 60 + "]" * 60 + "\nb: " + "[" * 60 + "*a" + "]" * 60, "nested more"),
+        ("a: .inf", "a value that JSON lacks"),
+        ("a: !!int b", "not of the type !!int"),
+        ("a: !!bool b", "not of the type !!bool"),
+        ("a: !!timestamp b", "not of the type !!timestamp"),
+        ("a: \0", "control character"),
+        ("a: 1\n\ufeffb: 1", "byte order mark inside the file"),
+        ("a: 1\n...\nb: 1", "document"),
     ],
+    ids=lambda text: ascii(text[:30]),
 )
 def test_invalid_files_are_reported(text: str, message: str) -> None:
     (found,) = read_documents(text)

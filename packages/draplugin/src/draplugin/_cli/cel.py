@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import argparse
-import codecs
-import io
 import json
 import sys
 from collections.abc import Iterable, Iterator, Mapping
@@ -14,7 +12,7 @@ from typing import Any
 
 from draplugin import cel
 from draplugin.api._files import Document, read_documents
-from draplugin.api._text import MAX_BYTES, FileError, read_text
+from draplugin.api._text import MAX_BYTES
 from draplugin.explain._domains import domain_hint
 from draplugin.validation._slices import LIST_KINDS, LISTS_SINCE
 
@@ -113,15 +111,15 @@ def _queries(options: argparse.Namespace) -> Iterator[Mapping[str, Any]]:
 
 
 def _lines() -> Iterator[str]:
-    """Yield the lines of standard input as they arrive. UTF-16 input is read to its end first."""
+    """Yield the lines of standard input as they arrive."""
     stream = common.standard_input()
     while line := stream.readline(MAX_BYTES + 1):
-        if line.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-            line += stream.read(MAX_BYTES)
+        if len(line) > MAX_BYTES:
+            raise UsageError(f"a line of standard input has more than {MAX_BYTES >> 20} MiB")
         try:
-            yield from read_text(io.BytesIO(line)).removesuffix("\n").split("\n")
-        except FileError as error:
-            raise UsageError(f"a line of standard input: {error}") from None
+            yield line.decode("utf-8-sig")
+        except UnicodeDecodeError:
+            raise UsageError("standard input is not text in UTF-8") from None
 
 
 def _device(name: str | None) -> Mapping[str, Any]:

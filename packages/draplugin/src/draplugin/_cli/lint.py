@@ -25,9 +25,6 @@ something valid that is probably a mistake, such as an attribute that is read wi
 selector that matches no device, or a claim that no container lists. Selectors are evaluated on the
 devices of all ResourceSlices in the files and in --slices.
 """
-_IGNORED_REST = Cause(
-    "", "IgnoredText", "kubectl ignores the text after this object; put a line `---` between them"
-)
 
 
 def add_options(parser: argparse.ArgumentParser) -> None:
@@ -79,8 +76,7 @@ def check(documents: Iterable[Document], context: Context) -> Iterator[Report]:
                 )
                 for key, key_line in document.duplicates
             )
-            ignored = [_IGNORED_REST] * document.has_ignored_rest
-            yield replace(report, warnings=(*twice, *ignored, *report.warnings))
+            yield replace(report, warnings=(*twice, *report.warnings))
 
 
 def _json(report: Report) -> str:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 import math
 import re
+import textwrap
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from itertools import islice
@@ -25,6 +26,8 @@ _LINE_END = re.compile(r"[ \t\r]*\n")
 _SURROGATE = re.compile("[\ud800-\udfff]")
 # The start of a key or a value in JSON: a string, an object, an array, a number or a word.
 _JSON_VALUE = re.compile(r'"(?:[^"\\]++|\\.)*+"?|[{[]|[^\s,:"{}[\]]++')
+_JOINED = "there is a byte order mark inside the file; save the joined files as UTF-8 without BOM"
+_NOT_JSON = "it has a value that JSON lacks, such as .inf or !!binary; write that value as a string"
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,25 +42,22 @@ class Document:
     object: dict[str, Any] = field(default_factory=dict, hash=False)
     problem: str = ""
     duplicates: tuple[tuple[str, int], ...] = ()
-    has_ignored_rest: bool = field(default=False, repr=False, compare=False)
 
 
 def read_documents(text: str, file: str = "") -> Iterator[Document]:
-    """Yield a Document for each object in a YAML or JSON text; a list yields each of its items."""
-    for start, parsed in _values(_SURROGATE.sub("\ufffd", text.removeprefix("\ufeff"))):
+    """Yield a Document for each object in a YAML or JSON text; a list yields each of its items.
+
+    An indentation that all lines share, as after pasting, is ignored.
+    """
+    text = textwrap.dedent(text.replace("\r\n", "\n"))
+    for start, parsed in _values(_SURROGATE.sub("\ufffd", text)):
         if isinstance(parsed, YamlError):
             yield Document(file, start + parsed.line, problem=str(parsed))
             continue
         duplicates = tuple((key, start + line) for key, line in parsed.duplicates)
         try:
             for line, obj in _objects(parsed.value, parsed.line, parsed.item_lines):
-                yield Document(
-                    file,
-                    start + line,
-                    obj,
-                    duplicates=duplicates,
-                    has_ignored_rest=parsed.has_ignored_rest,
-                )
+                yield Document(file, start + line, obj, duplicates=duplicates)
                 duplicates = ()
         except FileError as error:
             yield Document(file, start + parsed.line, problem=str(error))
@@ -125,7 +125,7 @@ def _yaml_values(text: str, line: int) -> Iterator[tuple[int, Parsed | YamlError
             continue
         part = text[start : match.start() if match else None]
         try:
-            yield line, _yaml.first_document(part) if part.strip() else Parsed()
+            yield line, _yaml_document(part) if part.strip() else Parsed()
         except YamlError as error:
             yield line, error
         line += part.count("\n")
@@ -133,6 +133,22 @@ def _yaml_values(text: str, line: int) -> Iterator[tuple[int, Parsed | YamlError
             yield line, YamlError("only a comment can follow --- in its line", 0)
         start = match.end() if match else start
         line = line + 1
+
+
+def _yaml_document(text: str) -> Parsed:
+    """Parse one YAML document, and convert its value to JSON as kubectl does."""
+    # libyaml skips a byte order mark at the start of any line. kubectl reads it as part of a key.
+    if (position := text.find("\n\ufeff")) >= 0:
+        raise YamlError(_JOINED, text.count("\n", 0, position) + 1)
+    parsed = _yaml.load(text)
+    try:
+        converted = json.dumps(parsed.value, allow_nan=False)
+    except RecursionError:
+        raise _too_deep() from None
+    except (TypeError, ValueError):
+        raise YamlError(_NOT_JSON, parsed.line) from None
+    parsed.value = _json(converted, 0)[0].value
+    return parsed
 
 
 def _json(text: str, start: int) -> tuple[Parsed, int]:
@@ -161,10 +177,13 @@ def _json(text: str, start: int) -> tuple[Parsed, int]:
 
 
 def _number(text: str) -> float | int:
+    """Return a number as it is after Go has written it to JSON and read it again."""
     if not math.isfinite(float(text)):
         raise YamlError("a number is larger than 1e308", 0)
-    is_integer = text.lstrip("-").isdigit()
-    return _yaml.number(int(text) if is_integer else float(text))
+    if text.lstrip("-").isdigit() and -(2**63) <= int(text) < 2**63:
+        return int(text)
+    value = float(text)
+    return int(value) if value.is_integer() and abs(value) < 2**63 else value
 
 
 def _checked(value: Any, depth: int) -> Any:

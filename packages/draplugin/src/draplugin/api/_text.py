@@ -1,8 +1,8 @@
-"""Read a text file in the encodings that kubectl accepts."""
+"""Read the text of a YAML or JSON file."""
 
 from __future__ import annotations
 
-import codecs
+import json
 from typing import IO
 
 #: The maximum size of a file. For comparison, the slices of 1,000 nodes take about 10 MB.
@@ -14,15 +14,14 @@ class FileError(ValueError):
 
 
 def read_text(file: IO[bytes]) -> str:
-    """Read a file as UTF-8, or as UTF-16 if it begins with that byte order mark.
+    """Read a YAML or JSON file in the encodings that `json.loads` accepts, such as UTF-16.
 
     Raises FileError if the file is too large or is not text.
     """
     data = file.read(MAX_BYTES + 1)
     if len(data) > MAX_BYTES:
         raise FileError(f"has more than {MAX_BYTES >> 20} MiB")
-    is_wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    text = data.decode("utf-16" if is_wide else "utf-8-sig", "replace")
-    if "\0" in text:
-        raise FileError("is not a text file in UTF-8 or UTF-16")
-    return text
+    try:
+        return data.decode(json.detect_encoding(data))
+    except UnicodeDecodeError:
+        raise FileError("is not a text file in UTF-8 or UTF-16; save it as UTF-8") from None

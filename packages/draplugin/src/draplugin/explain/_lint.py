@@ -19,7 +19,7 @@ from draplugin.api._formats import byte_count, subdomain_problems
 from draplugin.api._limits import MAX_DOMAIN_BYTES
 from draplugin.api._models import Readable, plain
 from draplugin.api._versions import GROUP
-from draplugin.api._yaml import BOM, JOINED, dump
+from draplugin.api._yaml import dump
 from draplugin.api.claim import DeviceClaim, DeviceToleration, RequestSpec
 from draplugin.api.slice import DeviceTaint
 from draplugin.cel import NEWEST, CompileError, Selector, UnavailableError, Version, compile_stored
@@ -162,9 +162,7 @@ def lint(obj: Readable, context: Context | None = None, *, file: str = "", line:
         raise ValueError(f"{obj.get('kind')} is not one of {kinds}, or a pod with claims")
     errors: tuple[Cause, ...]
     warnings: tuple[Cause, ...] = ()
-    if any(str(name).startswith(BOM) for name in obj):
-        errors = (Cause("", "UnknownField", JOINED),)
-    elif outdated := _outdated.classic_form(obj, context.server):
+    if outdated := _outdated.classic_form(obj, context.server):
         errors = (outdated,)
     elif obj.get("kind") in KINDS:
         errors, warnings = _check(obj, context)

@@ -44,9 +44,9 @@ install_plugin() {
     rm -rf $PLUGIN
     mv $draft $PLUGIN
     link_plugin
-    # Compile the bytecode in advance, because other users cannot write it here. Only rich and segno
-    # are compiled, because the plugin does not import the other libraries.
-    "$python" -Im compileall -q $PLUGIN/kubectl_bluetooth $PLUGIN/libraries/rich $PLUGIN/libraries/segno
+    # Compile the bytecode in advance, because other users cannot write it here. Only rich, segno
+    # and yaml are compiled, because the plugin does not import the other libraries.
+    "$python" -Im compileall -q $PLUGIN/kubectl_bluetooth $PLUGIN/libraries/rich $PLUGIN/libraries/segno $PLUGIN/libraries/yaml
 }
 
 # Usage: download_libraries FOLDER

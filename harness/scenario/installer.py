@@ -34,7 +34,7 @@ case $1 in
         {shlex.join([sys.executable, "-c", _SAVE])} "$2" "$NODE/image.tar" && cat "$NODE/image.tar" ;;
     run) case $* in
             *--entrypoint*) cat "$NODE/bluez" ;;
-            *) tar -c -C {sysconfig.get_path("purelib")} rich segno ;;
+            *) tar -c -C {sysconfig.get_path("purelib")} rich segno yaml ;;
         esac ;;
 esac
 """

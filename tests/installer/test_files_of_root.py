@@ -20,7 +20,7 @@ PLUGIN=$1
 say() {{ :; }}
 find_python() {{ python={sys.executable}; }}
 link_plugin() {{ :; }}
-download_libraries() {{ mkdir -m 777 "$1/rich" "$1/segno"; install -m 666 /dev/null "$1/rich/__init__.py"; }}
+download_libraries() {{ mkdir -m 777 "$1/rich" "$1/segno" "$1/yaml"; install -m 666 /dev/null "$1/rich/__init__.py"; }}
 umask 022
 install_plugin
 """

@@ -52,7 +52,7 @@ async def test_waiting_settings_become_the_spec(stored) -> None:
 
 
 def test_a_backup_has_the_keys_the_settings_and_the_block(stored) -> None:
-    found, left_out = backup_files.read(None, [str(stored.folder / "backup-keys.json")])
+    found, left_out = backup_files.read([str(stored.folder / "backup-keys.json")])
     assert left_out == []
     assert found.adapters[RADIO.dashes]["spec"] == {"alias": "Den"}
     assert found.peripherals[PAD.dashes]["spec"] == {"alias": "Sofa Pad", "trusted": False}

@@ -24,6 +24,9 @@ def build(wheel: Path, version: str, folder: Path, locations: Locations) -> None
         install = ["uv", "pip", "install", "--quiet", "--python-version=3.11"]
         subprocess.run([*install, f"--target={modules}", wheel], check=True)
         shutil.rmtree(Path(modules, "bin"))
+        # The archive is for every platform, and PyYAML works without its compiled module.
+        for compiled in Path(modules).glob("yaml/*.so"):
+            compiled.unlink()
         Path(modules, "__main__.py").write_text(_MAIN)
         zipapp.create_archive(
             modules, Path(content, PROGRAM), "/usr/bin/env python3", compressed=True

@@ -5,6 +5,7 @@ import re
 import subprocess
 import sys
 import tarfile
+import zipfile
 
 import pytest
 import yaml
@@ -42,3 +43,8 @@ def test_the_archive_for_krew_has_its_checksum_and_runs_without_other_packages(t
         content.extractall(tmp_path, filter="data")
     command = [sys.executable, "-IS", tmp_path / platform["bin"], "version"]
     assert release.versions()["kubectl-bluetooth"] in subprocess.check_output(command, text=True)
+    (tmp_path / "backup.yaml").write_text("kind: Pod\nmetadata: {name: a}\n")
+    restore = [*command[:-1], "restore", "--kubeconfig=/dev/null", tmp_path / "backup.yaml"]
+    assert b"There is no key" in subprocess.run(restore, capture_output=True, check=False).stderr
+    with zipfile.ZipFile(tmp_path / platform["bin"]) as program:
+        assert [name for name in program.namelist() if name.endswith(".so")] == []

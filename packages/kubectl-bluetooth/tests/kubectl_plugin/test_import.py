@@ -149,6 +149,15 @@ def test_a_file_that_was_edited_for_a_dual_boot_is_stored_as_bluetoothd_writes_i
     assert bond.files["info"].decode() == CLASSIC
 
 
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le"])
+def test_files_in_utf_16_are_refused_with_that_cause(tmp_path, encoding):
+    (tmp_path / "main.conf").write_text("[General]\nPrivacy=device\n", encoding)
+    with pytest.raises(Problem, match="is not text in UTF-8"):
+        bluez_folder.privacy(tmp_path / "main.conf")
+    with pytest.raises(ValueError, match="line 1 is not text in UTF-8"):
+        bluez_info.parse(CLASSIC.encode(encoding))
+
+
 def test_a_second_radio_without_bonds_gets_the_same_privacy(tmp_path):
     found = write(tmp_path, {f"{RADIO}/{PAD}/info": CLASSIC, f"{RADIO}/identity": IDENTITY})
     radios = {RADIO_NAME, "00-1a-7d-da-71-13"}

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import subprocess
+import sys
 from typing import Any
 
 import pytest
 import yaml
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 from kubectl_bluetooth.terminal.output import full_name, to_yaml
 
@@ -19,15 +21,34 @@ VALUES: st.SearchStrategy[Any] = st.recursive(
 
 
 @given(VALUES)
+@example("\u202e\x1b\xa0🎮")
 def test_yaml_has_the_same_value(value: Any) -> None:
-    assert yaml.safe_load(to_yaml(value)) == value
+    text = to_yaml({"value": value})
+    assert yaml.safe_load(text) == {"value": value}
+    assert text.replace("\n", "").isprintable()
 
 
 @pytest.mark.parametrize(
-    "text", ["yes", "No", "null", "1e3", "0x1F", "A0:AB:51:33:B7:12", "~", "="]
+    "text", ["y", "yes", "No", "null", "1e3", "0x1F", "11:22:33:44:55:00", "~", "="]
 )
 def test_texts_that_look_like_other_values_are_quoted(text: str) -> None:
-    assert yaml.safe_load(to_yaml({"text": text})) == {"text": text}
+    assert to_yaml({"text": text}) == f'text: "{text}"'
+
+
+def test_a_value_that_occurs_twice_is_written_twice() -> None:
+    shared = ["Küche"]
+    assert to_yaml({"b": shared, "a": shared}) == 'b:\n- "Küche"\na:\n- "Küche"'
+
+
+def test_no_module_of_the_plugin_imports_pyyaml_before_it_is_needed() -> None:
+    program = """
+import importlib, pkgutil, sys, kubectl_bluetooth
+for module in pkgutil.walk_packages(kubectl_bluetooth.__path__, "kubectl_bluetooth."):
+    if not module.name.endswith(".probe"):  # a program for a pod
+        importlib.import_module(module.name)
+print("yaml" in sys.modules)
+"""
+    assert subprocess.check_output([sys.executable, "-c", program], text=True) == "False\n"
 
 
 def test_names_have_the_group_of_their_kind() -> None:

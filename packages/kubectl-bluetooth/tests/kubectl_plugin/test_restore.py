@@ -2,8 +2,10 @@
 
 import base64
 import json
+import textwrap
 
 import pytest
+import yaml
 from kubectl_bluetooth.cluster import stored_keys
 from kubectl_bluetooth.cluster.stored_keys import BLOCKED, Objects
 from kubectl_bluetooth.cluster.stored_keys import FIRST_PAIRED as FIRST
@@ -114,7 +116,15 @@ WHOLE = json.dumps(secret())
 REFUSED = {
     "": "There is no key",
     WHOLE[:-9]: "is damaged, or is not a backup: see its line 1",
-    '{"kind": "List"}': "is damaged",
+    '{"kind": "List"}': "a part of it is not a complete Kubernetes object",
+    "My notes": "a part of it is not a complete Kubernetes object",
+    yaml.safe_dump(secret()).replace("info: ", "info: !"): "see its line 3",
+    yaml.safe_dump(secret()).replace("info: ", "info: *"): "see its line 3",
+    yaml.safe_dump(secret()).replace("info: ", "info: !!binary "): "a YAML tag",
+    yaml.safe_dump(secret()).replace("info: ", "info: \0"): "line 3 has a control character",
+    "a: " + "[" * 1000: "nested more than 100 levels",
+    "a: &a [*a]": "aliases stand for more than 100,000",
+    "a0: &a0 {a: 1}\n" + "".join(f"a{n + 1}: &a{n + 1} {{<<: [*a{n}, *a{n}]}}\n" for n in range(40)): "aliases stand for more",
     WHOLE.replace('"info": "', '"info": "!'): f"see Secret {BOND}",
     WHOLE.replace('"info": "', '"info": "A'): f"see Secret {BOND}",
     json.dumps(secret(labels={"a": []})): "see the labels",
@@ -130,8 +140,41 @@ REFUSED = {
 def test_a_file_that_is_no_backup_is_refused_without_showing_a_key(tmp_path, text, error):
     (tmp_path / "file").write_text(text)
     with pytest.raises(Problem, match=error) as raised:
-        backup_files.read(None, [str(tmp_path / "file")])
+        backup_files.read([str(tmp_path / "file")])
     assert secret()["data"]["info"][:8] not in str(raised.value)
+
+
+def test_a_file_in_another_encoding_is_refused_with_that_cause(tmp_path):
+    (tmp_path / "file").write_text(WHOLE.replace("v1", "ü"), "cp1252")
+    with pytest.raises(Problem, match="is not text in UTF-8 or UTF-16"):
+        backup_files.read([str(tmp_path / "file")])
+
+
+TEXTS = {"address": "11:22:33:44:55:00", FIRST: "2026-01-02T03:04:05Z", "note": "Küche\n  links\n"}
+SAVED = [secret(annotations=TEXTS), secret(IDENTITY), UNTRUSTED]
+AS_YAML = yaml.safe_dump_all(SAVED, allow_unicode=True)
+FORMS = {
+    "a list in JSON": json.dumps({"kind": "List", "items": SAVED}, indent=4, ensure_ascii=False),
+    "several objects in JSON": "\n".join(map(json.dumps, SAVED)),
+    "JSON between separators": "\n---\n".join(map(json.dumps, SAVED)),
+    "a list in YAML": yaml.safe_dump({"kind": "List", "items": SAVED}),
+    "several documents in YAML": f"# mine\n---\n{AS_YAML}---\n",
+    "YAML without quotes": AS_YAML.replace("'11:22:33:44:55:00'", TEXTS["address"]).replace(f"'{TEXTS[FIRST]}'", TEXTS[FIRST]),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+@pytest.mark.parametrize(("indent", "end"), [("", "\n"), ("    ", "\n"), ("\t", "\r\n")])
+@pytest.mark.parametrize("form", FORMS)
+def test_a_backup_that_was_pasted_or_saved_on_windows_is_read_whole(
+    tmp_path, form, indent, end, encoding
+):
+    (tmp_path / "file").write_text(textwrap.indent(FORMS[form], indent), encoding, newline=end)
+    found, _ = backup_files.read([str(tmp_path / "file")])
+    assert list(found.secrets) == [BOND, IDENTITY]
+    assert found.secrets[BOND]["data"] == secret()["data"]
+    assert found.secrets[BOND]["metadata"]["annotations"] == TEXTS
+    assert found.peripherals[PAD]["spec"] == {"trusted": False}
 
 
 @pytest.mark.parametrize("levels", [100, 101, 500, 100_000])
@@ -139,10 +182,10 @@ def test_a_file_can_be_nested_100_levels_deep(tmp_path, levels):
     nested = "[" * (levels - 2) + "]" * (levels - 2)
     (tmp_path / "file").write_text(json.dumps(TRUSTED).replace("true", nested))
     if levels == 100:
-        assert PAD in backup_files.read(None, [str(tmp_path / "file")])[0].peripherals
+        assert PAD in backup_files.read([str(tmp_path / "file")])[0].peripherals
     else:
         with pytest.raises(Problem, match="nested more than 100 levels"):
-            backup_files.read(None, [str(tmp_path / "file")])
+            backup_files.read([str(tmp_path / "file")])
 
 
 def test_many_documents_are_parsed_without_copying_the_rest_of_the_text(tmp_path, monkeypatch):
@@ -155,7 +198,7 @@ def test_many_documents_are_parsed_without_copying_the_rest_of_the_text(tmp_path
 
     (tmp_path / "file").write_text(f"{WHOLE}\r\n " * 3)
     monkeypatch.setattr(json.JSONDecoder, "raw_decode", recorded)
-    assert list(backup_files.read(None, [str(tmp_path / "file")])[0].secrets) == [BOND]
+    assert list(backup_files.read([str(tmp_path / "file")])[0].secrets) == [BOND]
     assert [text is texts[0] for text in texts] == [True] * 3
 
 
@@ -165,7 +208,7 @@ def test_a_device_that_was_being_unpaired_returns_blocked_and_requests_are_left_
 ):
     listed = {"kind": "List", "items": [DELETED, item("PairingRequest", "pad")]}
     (tmp_path / "file").write_text(json.dumps(listed), encoding)
-    found, others = backup_files.read(None, [str(tmp_path / "file")])
+    found, others = backup_files.read([str(tmp_path / "file")])
     assert (found.peripherals[PAD]["spec"], others) == ({"trusted": False}, ["PairingRequest pad"])
 
 

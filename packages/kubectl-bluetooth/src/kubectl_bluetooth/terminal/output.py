@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator, Sequence
 from typing import Any
 
 from ..model.objects import Object
@@ -36,41 +35,29 @@ def full_name(item: Object) -> str:
     return f"{kind.lower()}/{item['metadata']['name']}"
 
 
-def to_yaml(value: Any) -> str:
-    """Return a JSON value as YAML in block style."""
-    return "\n".join(_lines(value))
+def to_yaml(value: Object) -> str:
+    """Return a JSON object as YAML in block style."""
+    import yaml  # only now, because the import takes time and most commands print no YAML
+
+    class Dumper(yaml.SafeDumper):
+        def represent_data(self, data: Any) -> Any:
+            if isinstance(data, str):
+                return self.represent_scalar("tag:yaml.org,2002:str", data, _quote(data))
+            return super().represent_data(data)
+
+    # JSON has no shared values, for which PyYAML would write aliases.
+    plain = json.loads(json.dumps(value))
+    text = yaml.dump(plain, Dumper=Dumper, sort_keys=False, allow_unicode=True, width=2**30)
+    # PyYAML leaves some invisible characters as they are, such as those that reverse a line.
+    escaped = (c if c.isprintable() or c == "\n" else f"\\U{ord(c):08x}" for c in text)
+    return "".join(escaped).removesuffix("\n")
 
 
-def _lines(value: Any) -> Iterator[str]:
-    """Yield the lines of a JSON value as YAML."""
-    if isinstance(value, dict) and value:
-        for key, member in value.items():
-            indent = "  " if isinstance(member, dict) else ""
-            yield from _member(f"{_scalar(key)}:", member, indent)
-    elif isinstance(value, Sequence) and not isinstance(value, str) and value:
-        for item in value:
-            first, *others = _lines(item)
-            yield f"- {first}"
-            yield from (f"  {line}" for line in others)
-    else:
-        yield _scalar(value)
+def _quote(text: str) -> str | None:
+    """Return the quotation mark for a string, or None if the string needs none.
 
-
-def _member(key: str, value: Any, indent: str) -> Iterator[str]:
-    """Yield the YAML lines of one entry of a mapping. `key` already ends with its colon."""
-    if isinstance(value, dict | list | tuple) and value:
-        yield key
-        yield from (f"{indent}{line}" for line in _lines(value))
-    else:
-        yield f"{key} {_scalar(value)}"
-
-
-def _scalar(value: Any) -> str:
-    """Return a scalar or an empty collection as YAML, with quotes where a string needs them."""
-    if isinstance(value, str) and _PLAIN.fullmatch(value) and value.lower() not in _NOT_TEXTS:
-        return value
-    if isinstance(value, str) and '"' in value and "'" not in value and value.isprintable():
-        return f"'{value}'"
-    # JSON is a subset of YAML, except for some characters that YAML does not allow or changes.
-    quoted = json.dumps(value, ensure_ascii=False)
-    return "".join(char if char.isprintable() else f"\\U{ord(char):08x}" for char in quoted)
+    PyYAML alone would leave `y` and `1e3` without quotes, which kubectl reads as other types.
+    """
+    if _PLAIN.fullmatch(text) and text.lower() not in _NOT_TEXTS:
+        return None
+    return "'" if '"' in text and "'" not in text and text.isprintable() else '"'

@@ -43,7 +43,7 @@ def backup(kubectl: Kubectl, terminal: Terminal, file: str, force: bool) -> int:
         message = f"The namespace {namespace} has no keys, so nothing was saved."
         raise Problem(f"{message} If they are in another one, add --namespace.", UNFINISHED)
     if file != "-" and path.is_file() and path.stat().st_size:
-        lost = _rescue(kubectl, terminal, path, items)
+        lost = _rescue(terminal, path, items)
         items += lost
         secrets += lost
     text = json.dumps({"apiVersion": "v1", "kind": "List", "items": items}, indent=1) + "\n"
@@ -91,7 +91,7 @@ def contents(cluster: Objects) -> list[Object]:
     return [*map(stored_keys.portable, (*adapters, *kept.values(), *secrets))]
 
 
-def _rescue(kubectl: Kubectl, terminal: Terminal, path: Path, items: list[Object]) -> list[Object]:
+def _rescue(terminal: Terminal, path: Path, items: list[Object]) -> list[Object]:
     """Preserve the keys that only the file at `path` has, before `items` replace that file.
 
     Returns the Secrets to add to the new backup: the keys that the cluster has lost although their
@@ -99,7 +99,7 @@ def _rescue(kubectl: Kubectl, terminal: Terminal, path: Path, items: list[Object
     because it is unreadable, it is copied to a new name.
     """
     try:
-        earlier, _ = backup_files.read(kubectl, [str(path)])
+        earlier, _ = backup_files.read([str(path)])
     except Problem:
         terminal.say(f"{path} could not be read as a backup, so it is kept as {_copy(path)}.")
         return []

@@ -5,7 +5,6 @@ A backup is the output of `kubectl bluetooth backup`, or of `kubectl get` as YAM
 
 from __future__ import annotations
 
-import json
 import re
 import sys
 from collections.abc import Iterator, Sequence
@@ -14,22 +13,21 @@ from pathlib import Path
 from typing import Any
 
 from ...cluster import stored_keys
-from ...cluster.kubectl import Kubectl, KubectlError, Object
+from ...cluster.kubectl import Object
 from ...cluster.stored_keys import FORMAT, Objects
 from ...model.objects import GROUP, is_address, name_of
 from ...model.text import readable
 from ...problem import USAGE, Problem
+from .documents import DamagedError, parse
 from .unpaired import with_origin
 
 _LARGEST = 256 * 2**20  # bytes of one file
 _LARGEST_SECRET = 2**20  # bytes of data; MaxSecretSize in k8s.io/api/core/v1/types.go
-_DEEPEST = 100  # levels of nesting
-_TOO_DEEP = f"it is nested more than {_DEEPEST} levels deep"
+_NO_OBJECT = "a part of it is not a complete Kubernetes object"
 _BASE64 = re.compile(r"[A-Za-z0-9+/]*+={0,2}")
-_SPACE = re.compile(r"\s*")
 
 
-def read(kubectl: Kubectl, files: Sequence[str]) -> tuple[Objects, list[str]]:
+def read(files: Sequence[str]) -> tuple[Objects, list[str]]:
     """Read backup files, and return the operator's objects and a list of the ignored objects.
 
     Each ignored object is listed as its kind and name. The file "-" is stdin. Raises Problem if a
@@ -41,7 +39,7 @@ def read(kubectl: Kubectl, files: Sequence[str]) -> tuple[Objects, list[str]]:
     places = {"Adapter": found.adapters, "Peripheral": found.peripherals, "Secret": found.secrets}
     for file in files:
         try:
-            for item in _items(_documents(kubectl, _text(file))):
+            for item in _items(parse(_content(file))):
                 name = item["metadata"]["name"]
                 if not _is_ours(item):
                     others.append(readable(f"{item['kind']} {name}"))
@@ -53,71 +51,22 @@ def read(kubectl: Kubectl, files: Sequence[str]) -> tuple[Objects, list[str]]:
             raise Problem(f"{file} is too large for this computer's memory.", USAGE) from None
         except (ValueError, LookupError, TypeError, AttributeError) as error:
             # The message of any other error could contain a key, so it is not shown.
-            where = f": {error}" if isinstance(error, _DamagedError) else ""
-            raise Problem(f"{file} is damaged, or is not a backup{where}.", USAGE) from None
+            cause = error if isinstance(error, DamagedError) else _NO_OBJECT
+            raise Problem(f"{file} is damaged, or is not a backup: {cause}.", USAGE) from None
     if found == Objects():
         raise Problem(f"There is no key, Adapter or Peripheral in {', '.join(files)}.", USAGE)
     return found, others
 
 
-class _DamagedError(ValueError):
-    """A backup is damaged. The message never contains a part of a key."""
-
-
-def _text(file: str) -> str:
-    """Return the text of a backup file, or of stdin for "-". Raises Problem if it is too large.
-
-    UTF-16 is accepted besides UTF-8, because Windows PowerShell writes the output of a command in
-    UTF-16.
-    """
+def _content(file: str) -> bytes:
+    """Return the content of a backup, or of stdin for "-". Raises Problem if it is too large."""
     with nullcontext(sys.stdin.buffer) if file == "-" else Path(file).open("rb") as stream:
         data = stream.read(_LARGEST + 1)
     if len(data) > _LARGEST:
         name = "The standard input" if file == "-" else file
         limit = f"{_LARGEST // 2**20} MiB"
         raise Problem(f"{name} has more than {limit}, which is the limit for a backup.", USAGE)
-    return data.decode("utf-16" if data.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig")
-
-
-def _documents(kubectl: Kubectl, text: str) -> Iterator[Any]:
-    """Parse a JSON or YAML text, and yield each of its documents.
-
-    kubectl converts YAML to JSON. With --local it needs neither an API server nor the CRDs for
-    that.
-    """
-    text = text.strip()
-    if text and not text.startswith("{"):
-        try:
-            local = ("--local", "--filename=-", "--output=json")
-            text = kubectl.run("annotate", *local, "none-", stdin=f"{text}\n").strip()
-        except KubectlError as error:
-            if "was not found" in str(error):
-                raise
-            line = re.search(r"yaml: (line \d+)", str(error))
-            raise (_DamagedError(f"see its {line[1]}") if line else ValueError()) from None
-    decoder = json.JSONDecoder()
-    position = 0
-    while position < len(text):
-        try:
-            document, position = decoder.raw_decode(text, position)
-        except json.JSONDecodeError as error:
-            raise _DamagedError(f"see its line {error.lineno}") from None
-        except RecursionError:
-            raise _DamagedError(_TOO_DEEP) from None
-        _check_nesting(document)
-        yield document
-        if space := _SPACE.match(text, position):
-            position = space.end()
-
-
-def _check_nesting(value: Any, level: int = 1) -> None:
-    """Raise _DamagedError if a JSON value has more levels of lists and objects than the limit."""
-    if not isinstance(value, dict | list):
-        return
-    if level > _DEEPEST:
-        raise _DamagedError(_TOO_DEEP)
-    for member in value.values() if isinstance(value, dict) else value:
-        _check_nesting(member, level + 1)
+    return data
 
 
 def _items(documents: Iterator[Any]) -> Iterator[Object]:
@@ -147,18 +96,18 @@ def _is_ours(item: Object) -> bool:
 def _checked(item: Object) -> Object:
     """Validate an object of a backup, and return it without cluster-specific metadata.
 
-    Raises _DamagedError if the object is damaged, and Problem if a Secret is in the format of a
+    Raises DamagedError if the object is damaged, and Problem if a Secret is in the format of a
     later release.
     """
     own = stored_keys.portable(with_origin(item))
     name = own["metadata"]["name"]
     marks = (*own["metadata"]["labels"].values(), *own["metadata"]["annotations"].values())
     if not all(isinstance(text, str) for text in marks):
-        raise _DamagedError(readable(f"see the labels and annotations of {own['kind']} {name}"))
+        raise DamagedError(readable(f"see the labels and annotations of {own['kind']} {name}"))
     kind = own["kind"]
     if kind != "Secret":
         if not (is_address(name) and name == name_of(name) and isinstance(own["spec"], dict)):
-            raise _DamagedError(readable(f"see {kind} {name}"))
+            raise DamagedError(readable(f"see {kind} {name}"))
         # A device that was being unpaired is restored as blocked, so that it cannot connect again.
         is_revoked = "deletionTimestamp" in item["metadata"]
         return {**own, "spec": own["spec"] | {"trusted": False}} if is_revoked else own
@@ -166,7 +115,7 @@ def _checked(item: Object) -> Object:
         raise Problem(f"Secret {name} is from a later release. Update the plugin.", USAGE)
     values = own["data"].values()
     if not (values and all(len(text) % 4 == 0 and _BASE64.fullmatch(text) for text in values)):
-        raise _DamagedError(f"see Secret {name}")
+        raise DamagedError(f"see Secret {name}")
     if sum(len(text.rstrip("=")) * 3 // 4 for text in values) > _LARGEST_SECRET:
-        raise _DamagedError(f"Secret {name} has more than 1 MiB, which is the limit of Kubernetes")
+        raise DamagedError(f"Secret {name} has more than 1 MiB, which is the limit of Kubernetes")
     return own

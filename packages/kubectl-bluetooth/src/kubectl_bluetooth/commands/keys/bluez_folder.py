@@ -188,13 +188,15 @@ def _skip(found: Folder, path: Path, reason: str) -> None:
 def privacy(config: Path) -> str:
     """Read the setting Privacy from BlueZ's main.conf, and return it as an Adapter's spec.privacy.
 
-    The result is empty if privacy is off. Raises OSError, or Problem if the file is too large.
+    The result is empty if privacy is off. Raises OSError, or Problem for an unreadable file.
     """
     with config.open("rb") as file:
         data = file.read(_LARGEST_CONFIG + 1)
     if len(data) > _LARGEST_CONFIG:
         limit = f"{_LARGEST_CONFIG // 2**20} MiB"
         raise Problem(f"{config} has more than {limit}. Name the main.conf of BlueZ.", USAGE)
+    if b"\0" in data:  # as in UTF-16
+        raise Problem(f"{config} is not text in UTF-8. Save it as UTF-8.", USAGE)
     content = data.decode("utf-8-sig", "replace")
     values = re.findall(r"(?m)^[ \t]*Privacy[ \t]*=[ \t]*(\S*)", content)
     return _PRIVACY.get(values[-1], "") if values else ""

@@ -58,7 +58,8 @@ def parse(content: bytes) -> Groups:
         elif values is not None and (entry := re.match(r"([^\[\]=#][^=]*?)[ \t]*=[ \t]*", line)):
             values[entry[1]] = line[entry.end() :]
         elif line and not line.startswith("#"):
-            raise ValueError(f"line {number} is damaged")
+            cause = "is not text in UTF-8" if "\0" in line else "is damaged"
+            raise ValueError(f"line {number} {cause}")
     return groups
 
 

@@ -33,7 +33,7 @@ def restore(
     or radio is in `replace`.
     """
     terminal.wait()
-    backup, others = backup_files.read(kubectl.without_namespace(), files)
+    backup, others = backup_files.read(files)
     replaced = {name_of(address) for address in replace}
     if unknown := ", ".join(sorted(replaced - set(map(stored_keys.address, backup.secrets)))):
         raise Problem(f"The backup has no key of {unknown}.", USAGE)

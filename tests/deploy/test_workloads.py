@@ -349,6 +349,23 @@ def test_use_gives_the_pads_changes_its_wishes_and_is_undone(home, kind):
     assert DRIVER not in json.dumps(after["metadata"]["annotations"])
 
 
+def test_the_claim_of_a_game_asks_for_guests_and_keeps_room_until_the_options_are_reset(home):
+    def asked():
+        (claim,) = home.items("resourceclaims")
+        marks = claim["metadata"]["annotations"]
+        return [marks.get(f"{DRIVER}/{name}") for name in ("guests", "keep-room")]
+
+    home.publish(on="hand")
+    home.apply(workload())
+    use = partial(home.plugin, "use", "deployment/game")
+    assert "needs --players 2 or more" in use("--keep-room", status=2)
+    assert "sees all 2 gamepads" in use("--players=2", "--keep-room")
+    assert asked() == ["pad", "pad"]
+    assert "Nothing has to be changed." in use("--players=2")
+    use("--players=2", "--reset-options")
+    assert asked() == ["pad", None]
+
+
 def test_use_stops_no_program_in_vain_and_replaces_the_waiting_pod_of_a_statefulset(home):
     home.publish(on="remote")
     home.apply(workload(kind="StatefulSet"))

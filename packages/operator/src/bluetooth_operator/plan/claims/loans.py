@@ -274,5 +274,5 @@ def _was_lent(world: World, address: Address, claim: ClaimRef) -> bool:
 def _awaiting_facts(world: World) -> Refusal:
     message = "The operator is reading the cluster's claims, DeviceClasses and DeviceTaintRules."
     if problem := world.policies.problem:
-        message = f"{message} That keeps failing: {problem}"
+        message += f" That keeps failing: {problem}"
     return Refusal(Reason.PENDING, message)

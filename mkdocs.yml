@@ -92,7 +92,6 @@ nav:
   - Reference:
       - Devices, claims and conditions: docs/reference/devices.md
       - What disconnects all devices, and reboots: docs/reference/disconnects.md
-      - Differences from the Go operator: docs/reference/go-operator.md
       - Which controllers work: docs/reference/controllers.md
       - Limits of files and values: docs/reference/limits.md
       - The kubectl plugin: packages/kubectl-bluetooth/README.md

@@ -93,7 +93,6 @@ nav:
       - Devices, claims and conditions: docs/reference/devices.md
       - What disconnects all devices, and reboots: docs/reference/disconnects.md
       - Which controllers work: docs/reference/controllers.md
-      - Limits of files and values: docs/reference/limits.md
       - The kubectl plugin: packages/kubectl-bluetooth/README.md
       - Manifests: deploy/README.md
       - PairingRequest: docs/reference/pairingrequest.md
@@ -102,7 +101,6 @@ nav:
       - Glossary: docs/reference/glossary.md
   - How it works:
       - Architecture: docs/how-it-works/architecture.md
-      - Several nodes, and large clusters: docs/how-it-works/fleets.md
       - Threat model: docs/how-it-works/threat-model.md
       - Speed, memory and size: docs/how-it-works/performance.md
       - Report a vulnerability: SECURITY.md

@@ -1,4 +1,4 @@
-"""The limits of docs/reference/limits.md give one clear line, under a cap on memory."""
+"""Input beyond a limit of a command gives one clear line, under a cap on memory."""
 
 import json
 import os

@@ -3,6 +3,9 @@
 Run it like bench_relay.py. An emulated DualSense sends 1,000 reports a second, as SDL expects of
 one on Bluetooth. Both its filtered hidraw device and its mirror are read. The compiled forwarding
 serves the mirror without Python's global lock, so the mirror shows what the machine itself costs.
+
+To create a hidraw device, the relay briefly creates 32 other devices, which keeps a slow processor
+busy. Under User-Mode Linux with one processor, the 99th percentile is then 35 to 130 ms.
 """
 
 from __future__ import annotations

@@ -36,7 +36,7 @@ priorityClassName: system-node-critical
 # The kubelet's root folder on the nodes. Set it to /var/lib/k0s/kubelet on k0s, and to
 # /var/snap/microk8s/common/var/lib/kubelet on MicroK8s.
 kubeletRoot: /var/lib/kubelet
-# Set this if SELinux is enforcing on the nodes. It has not been tested.
+# Set this if SELinux is enforcing on the nodes.
 selinux: false
 # Prepare each node with a privileged container, which loads the kernel modules and stops the node's
 # own Bluetooth service. Use this for nodes that you cannot log in to.

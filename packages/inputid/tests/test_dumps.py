@@ -362,7 +362,7 @@ INVALID = [
     ("evemu cut off", EVEMU.partition("B: 02")[0], "line 4: incomplete description"),
     ("evemu with a gap", EVEMU.replace("B: 02", "...\nB: 02"), "line 15: unknown text"),
     ("libinput cut off", LIBINPUT.partition("    absinfo")[0], "line 10: incomplete description"),
-    ("empty text", "", "neither"),
+    ("empty text", "", "is empty"),
     ("another format", "hello\nworld\n", "neither .* 'hello'"),
     ("evemu without a name", "# EVEMU 1.2\nB: 00 0b\n", "without a name"),
     ("evemu with an invalid byte", "N: x\nB: 01 zz\n", "not a number in 'B: 01 zz'"),

@@ -234,6 +234,8 @@ def test_defaults_are_those_of_the_server() -> None:
         (f"a: &a {'x' * 100_000}\nb: [{'*a,' * 1000}]", "aliases stand for more"),
         ("a: " + "[" * 101 + "]" * 101, "nested more than 100 levels"),
         ("a: &a " + "[" * 60 + "]" * 60 + "\nb: " + "[" * 60 + "*a" + "]" * 60, "nested more"),
+        ("é:\n\tb: 1", "cannot start any token: '\\t'"),
+        ("```yaml\na: 1\n```", "cannot start any token: '`'"),
         ("a: .inf", "a value that JSON lacks"),
         ("a: !!int b", "not of the type !!int"),
         ("a: !!bool b", "not of the type !!bool"),

@@ -149,6 +149,12 @@ def test_a_file_that_was_edited_for_a_dual_boot_is_stored_as_bluetoothd_writes_i
     assert bond.files["info"].decode() == CLASSIC
 
 
+@pytest.mark.parametrize("line", ["Privacy=Device", "privacy=device", 'Privacy="device"'])
+def test_a_spelling_that_bluetoothd_ignores_leaves_privacy_off(tmp_path, line):
+    (tmp_path / "main.conf").write_text(f"[General]\n{line}\n")
+    assert bluez_folder.privacy(tmp_path / "main.conf") == ""
+
+
 @pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le"])
 def test_files_in_utf_16_are_refused_with_that_cause(tmp_path, encoding):
     (tmp_path / "main.conf").write_text("[General]\nPrivacy=device\n", encoding)

@@ -115,11 +115,14 @@ def test_a_backup_marks_a_block_and_leaves_out_what_is_being_unpaired():
 WHOLE = json.dumps(secret())
 REFUSED = {
     "": "There is no key",
-    WHOLE[:-9]: "is damaged, or is not a backup: see its line 1",
+    WHOLE[:-9]: "is damaged, or is not a backup: its line 1 is not valid JSON",
     '{"kind": "List"}': "a part of it is not a complete Kubernetes object",
+    f"```json\n{WHOLE}\n```": "line 1 is not valid YAML; remove the lines with ```",
+    yaml.safe_dump(secret()).replace(": ", ":\xa0", 1): "replace the no-break spaces",
+    yaml.safe_dump(secret()).replace("  ", "\t"): "line 3 is not valid YAML; replace the tabs",
     "My notes": "a part of it is not a complete Kubernetes object",
-    yaml.safe_dump(secret()).replace("info: ", "info: !"): "see its line 3",
-    yaml.safe_dump(secret()).replace("info: ", "info: *"): "see its line 3",
+    yaml.safe_dump(secret()).replace("info: ", "info: !"): "its line 3 is not valid YAML",
+    yaml.safe_dump(secret()).replace("info: ", "info: *"): "its line 3 is not valid YAML",
     yaml.safe_dump(secret()).replace("info: ", "info: !!binary "): "a YAML tag",
     yaml.safe_dump(secret()).replace("info: ", "info: \0"): "line 3 has a control character",
     "a: " + "[" * 1000: "nested more than 100 levels",

@@ -81,8 +81,9 @@ class _Dumper(yaml.SafeDumper):
 
 def load(text: str) -> Parsed:
     """Parse a text with at most one document; raises YamlError."""
-    loader = _Loader(text)
+    text = text.removeprefix("\ufeff")
     try:
+        loader = _Loader(text)
         root = loader.get_single_node()
         if root is None:
             return Parsed()
@@ -97,6 +98,9 @@ def load(text: str) -> Parsed:
         # At the end of the text, the mark is behind the last line.
         line = min(line, text.rstrip().count("\n"))
         problem = ", ".join(filter(None, (error.context, error.problem)))
+        if "cannot start any token" in problem and error.problem_mark:
+            # libyaml does not name the character, which is often an invisible tab.
+            problem += f": {text[error.problem_mark.index :][:1]!r}"
         # libyaml reads ahead, and so it can reach its own, higher limit before the loader's.
         raise YamlError(TOO_DEEP if "nesting depth" in problem else problem, line) from None
     return parsed

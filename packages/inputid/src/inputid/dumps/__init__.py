@@ -46,7 +46,9 @@ def _read(lines: list[Line], word_bits: int | None) -> list[Device]:
         if _UDEVADM.match(line.text):
             problem = f"this is udevadm's output; the bitmaps are in {_FORMATS} and libinput record"
             raise DumpError(f"line {line.number}: {problem}")
-    first = lines[0].text[:60] if lines else ""
+    if not lines:
+        raise DumpError("is empty")
+    first = lines[0].text[:60]
     if "\0" in first:  # as in UTF-16
         raise DumpError("is not text in UTF-8; save it as UTF-8")
     raise DumpError(f"neither {_FORMATS} nor libinput record: {first!r}")

@@ -18,6 +18,12 @@ _MOST_ALIASED = 100_000  # values
 # What can stand between two objects in JSON: white space, and the separator of YAML.
 _BETWEEN = re.compile(r"(?:\s++|---)*+")
 _JSON = re.compile(r'\s*{\s*"')
+# What an editor or a web page can add to a file, and the remedy.
+_PASTED = {
+    "(?m)^ *```": "remove the lines with ```",
+    "\xa0": "replace the no-break spaces with spaces",
+    "(?m)^ *\t|\t$": "replace the tabs with spaces",
+}
 
 
 class DamagedError(ValueError):
@@ -50,7 +56,7 @@ def _json(text: str) -> Iterator[Any]:
         try:
             document, end = decoder.raw_decode(text, between.end())
         except json.JSONDecodeError as error:
-            raise DamagedError(f"see its line {error.lineno}") from None
+            raise _syntax_error("JSON", text, error.lineno) from None
         yield document
 
 
@@ -67,7 +73,7 @@ def _yaml(text: str) -> Iterator[Any]:
 
         def construct_document(self, node: yaml.Node) -> Any:
             _check_aliases(node)
-            return super().construct_document(node)  # type: ignore[no-untyped-call]
+            return super().construct_document(node)
 
     text = textwrap.dedent(text.replace("\r\n", "\n"))
     try:
@@ -77,7 +83,13 @@ def _yaml(text: str) -> Iterator[Any]:
         raise DamagedError(f"its line {line} has a control character") from None
     except yaml.MarkedYAMLError as error:
         line = error.problem_mark.line + 1 if error.problem_mark else 1
-        raise DamagedError(f"see its line {line}") from None
+        raise _syntax_error("YAML", text, line) from None
+
+
+def _syntax_error(language: str, text: str, line: int) -> DamagedError:
+    """Return the error for a line. PyYAML's own message is not used, because it can quote a key."""
+    advice = [remedy for mark, remedy in _PASTED.items() if re.search(mark, text)]
+    return DamagedError("; ".join([f"its line {line} is not valid {language}", *advice]))
 
 
 def _check_aliases(root: Any) -> None:

@@ -19,6 +19,7 @@ import pytest
 from harness.tiers import first_is_quick
 
 from .simulation.fleet import Fleet
+from .simulation.guests import GuestWalk
 from .simulation.walk import Walk
 
 # 200 walks find a fault that affects 2% of all walks with a chance of 98%. A release runs 2,000.
@@ -29,20 +30,20 @@ WALKS = int(os.environ.get("WALKS", "200"))
 def walk(models, caplog: pytest.LogCaptureFixture, capsys: pytest.CaptureFixture[str]):
     """Runs one walk on a clock that starts at 0. Only the output of the last one is kept."""
 
-    async def run(seed: int, folder: Path) -> None:
-        fleet = await Fleet.start(folder, 2 + seed % 2)
+    async def run(seed: int, folder: Path, kind: type[Walk]) -> None:
+        fleet = await Fleet.start(folder, 1 if kind is GuestWalk else 2 + seed % 2)
         try:
-            await Walk(fleet, seed).run()
+            await kind(fleet, seed).run()
         finally:
             await fleet.stop()
 
-    def run_alone(seed: int) -> None:
+    def run_alone(seed: int, kind: type[Walk] = Walk) -> None:
         caplog.clear()
         capsys.readouterr()
         print(f"WALK={seed}")
         new_loop = partial(looptime.new_event_loop, noop_cycles=0)
         with tempfile.TemporaryDirectory() as folder, asyncio.Runner(loop_factory=new_loop) as loop:
-            loop.run(run(seed, Path(folder)))
+            loop.run(run(seed, Path(folder), kind))
         assert not [record.getMessage() for record in caplog.records if record.exc_info]
 
     return run_alone
@@ -60,6 +61,14 @@ def test_a_few_quick_walks_lose_nothing(walk, seed: int) -> None:
     walk(seed)
 
 
+GUEST_SEEDS = [int(os.environ["WALK"])] if "WALK" in os.environ else first_is_quick([*range(4)])
+
+
+@pytest.mark.parametrize("seed", GUEST_SEEDS)
+def test_a_few_quick_walks_lend_only_what_is_permitted(walk, seed: int) -> None:
+    walk(seed, GuestWalk)
+
+
 def first_seed() -> int:
     """Return a seed that is the same for one commit, so that each commit tries other walks."""
     command = ["git", "-c", "safe.directory=*", "rev-parse", "HEAD"]
@@ -75,3 +84,11 @@ def test_many_walks_lose_nothing(walk, capsys: pytest.CaptureFixture[str]) -> No
         print(f"\n{WALKS} walks with the seeds {first} to {first + WALKS - 1}")
     for seed in range(first, first + WALKS):
         walk(seed)
+
+
+@pytest.mark.long("walks")
+@pytest.mark.timeout(30 * WALKS)
+def test_many_walks_lend_only_what_is_permitted(walk) -> None:
+    first = first_seed()
+    for seed in range(first, first + max(WALKS // 4, 1)):
+        walk(seed, GuestWalk)

@@ -59,6 +59,8 @@ class Relay:
         self._granted: dict[str, str] = {}
         #: How often a wanted seat was granted.
         self.grants = 0
+        #: Called after each new desired state.
+        self.applied: Callable[[], None] = lambda: None
 
     def connect(self, changed: Callable[[], None]) -> Relay:
         self._changed = changed
@@ -74,6 +76,7 @@ class Relay:
         if desired != self.desired:
             self.desired = desired
             self._update()
+            self.applied()
 
     def learn(self, address: Address) -> None:
         """Find the input node of a controller that has connected."""
@@ -97,9 +100,14 @@ class Relay:
         group = next((group for group in self.desired.player_groups if address in group), ())
         seat = self._seats.get(address, "")
         granted = self._granted.get(address, "")
+        is_guest = bool(group) and address in self.guests
         return PeripheralState(
-            address, nodes, seat=seat, possible_seats=group, granted_seat=granted
+            address, nodes, seat=seat, possible_seats=group, granted_seat=granted, guest=is_guest
         )
+
+    @property
+    def guests(self) -> set[str]:
+        return {each.address for each in self.desired.peripherals if each.guest}
 
     def _grant_seats(self) -> None:
         members = [address for group in self.desired.player_groups for address in group]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import json
 from typing import Any
 
@@ -249,6 +250,7 @@ def test_defaults_are_those_of_the_server() -> None:
 def test_invalid_files_are_reported(text: str, message: str) -> None:
     (found,) = read_documents(text)
     assert message in found.problem
+    assert gc.isenabled()
 
 
 def test_merge_keys_are_applied() -> None:

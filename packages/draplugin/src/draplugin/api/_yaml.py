@@ -7,6 +7,7 @@ date, and `y` and `1e3` as strings. For kubectl, these are two strings, a boolea
 
 from __future__ import annotations
 
+import gc
 import re
 from dataclasses import dataclass, field
 from itertools import chain
@@ -82,6 +83,10 @@ class _Dumper(yaml.SafeDumper):
 def load(text: str) -> Parsed:
     """Parse a text with at most one document; raises YamlError."""
     text = text.removeprefix("\ufeff")
+    # The garbage collector would scan the growing tree of nodes again and again. For a file of
+    # 2 MB, that takes longer than the parsing.
+    was_collecting = gc.isenabled()
+    gc.disable()
     try:
         loader = _Loader(text)
         root = loader.get_single_node()
@@ -103,6 +108,9 @@ def load(text: str) -> Parsed:
             problem += f": {text[error.problem_mark.index :][:1]!r}"
         # libyaml reads ahead, and so it can reach its own, higher limit before the loader's.
         raise YamlError(TOO_DEEP if "nesting depth" in problem else problem, line) from None
+    finally:
+        if was_collecting:
+            gc.enable()
     return parsed
 
 

@@ -94,7 +94,7 @@ def test_a_handover_has_the_open_device_and_its_effects(stored, inherited) -> No
     [
         ('"format": 2', '"format": 3', "hidraw: has format 3"),
         ('"product": 3302', '"product": 1', "1"),
-        ('"minor": 32', '"minor": "x"', "hidraw.minor"),
+        ('"minor": 32', '"minor": "x"', "hidraw: Expected `int`, got `str` - at `$.minor`"),
     ],
     ids=["a later format", "an unknown model", "a damaged number"],
 )

@@ -72,7 +72,7 @@ def test_an_invalid_saved_snapshot(tmp_path: Path, capsys: pytest.CaptureFixture
     stored = tmp_path / "snapshot.json"
     stored.write_text("{}")
     assert main(["mirror", "--from", str(stored)]) == 1
-    assert "snapshot: id is missing" in capsys.readouterr().err
+    assert "snapshot: Object missing required field `name`" in capsys.readouterr().err
 
 
 def test_mirror_needs_a_node_or_a_snapshot(capsys: pytest.CaptureFixture[str]) -> None:

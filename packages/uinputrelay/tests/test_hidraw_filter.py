@@ -183,5 +183,5 @@ def test_copies_of_feature_reports_are_stored_with_a_snapshot_and_keep_its_finge
     "features", [{"5": "0"}, {"5": "zz"}, {"5": 5}, {"256": "00"}, {"5": "00" * 65}]
 )
 def test_invalid_copies_are_refused(features):
-    with pytest.raises(InvalidValueError, match=r"snapshot\.features"):
+    with pytest.raises(InvalidValueError, match=r"^snapshot: .*`\$\.features"):
         Snapshot.from_mapping({**PLAIN.to_mapping(), "features": features})

@@ -91,23 +91,36 @@ def _with(**changes: object) -> dict[str, object]:
 
 
 INVALID: dict[str, tuple[object, str]] = {
-    "lower-case address": (_with(address=ADDRESS.lower()), "upper-case"),
-    "a slash in the address": (_with(address="A/B"), "upper-case"),
-    "an empty address": (_with(address=""), "upper-case"),
-    "no address": ({"peripherals": [{}]}, "address is missing"),
+    "lower-case address": (_with(address=ADDRESS.lower()), r"regex .*peripherals\[0\]\.address"),
+    "a slash in the address": (_with(address="A/B"), r"regex .*peripherals\[0\]\.address"),
+    "an empty address": (_with(address=""), r"regex .*peripherals\[0\]\.address"),
+    "no address": ({"peripherals": [{}]}, "missing required field `address`"),
     "one address twice": ({"peripherals": [{"address": "A"}, {"address": "A"}]}, "twice"),
     "no types": (_with(nodes=[{"snapshot": PAD.to_mapping()}]), "types is missing"),
     "a type beyond EV_MAX": (
         _with(nodes=[{"snapshot": PAD.to_mapping(), "types": [99]}]),
-        r"0\.\.31",
+        r"nodes\[0\]: .* <= 31 .*types",
     ),
     "ABS_MT_SLOT": (_with(axes={"47": {"fuzz": 1}}), "ABS_MT_SLOT"),
     "a negative fuzz": (_with(axes={"0": {"fuzz": -1}}), "fuzz"),
     "a number for awake": (_with(awake=1), "awake"),
     "a number for exclusive": (_with(exclusive=1), "exclusive"),
     "257 peripherals": ({"peripherals": [{"address": str(n)} for n in range(257)]}, "256"),
-    "a reserved number without a fingerprint": ({"reserved": [[13, 64, "A"]]}, "fingerprint"),
-    "an object instead of an array": ({"peripherals": {}}, "expected an array"),
+    "a reserved number without a fingerprint": (
+        {"reserved": [[13, 64, "A"]]},
+        r"length 4.*reserved\[0\]",
+    ),
+    "an object instead of an array": ({"peripherals": {}}, "peripherals: Expected `array`"),
+    "33 nodes": (_with(nodes=[{"snapshot": PAD.to_mapping(), "types": None}] * 33), "32 .*nodes"),
+    "1025 reserved numbers": ({"reserved": [[13, 64, "A", "f"]] * 1025}, "1024 .*reserved"),
+    "a long text": (_with(disconnected_by="x" * 65), "64 .*disconnected_by"),
+    "a text with NUL": (_with(last_disconnection="\0"), "last_disconnection"),
+    "a line break after an address": (_with(address="A\n"), "address"),
+    "a lone surrogate as the code of an axis": (_with(axes={"\ud800": {}}), "axes"),
+    "a snapshot with a key beyond KEY_MAX": (
+        _with(nodes=[{"snapshot": PAD.to_mapping() | {"types": {"1": [768]}}, "types": None}]),
+        r"peripherals\[0\]\.nodes\[0\]\.snapshot\.types\.1: ",
+    ),
 }
 
 

@@ -2,22 +2,45 @@
 
 The parameter ``where`` is the path of the value in the JSON document, for error messages. Unknown
 members are ignored, so that newer versions of the other process can add some.
+
+msgspec converts the values, as the annotations of their classes say. The text is still parsed and
+written by the module json: digests depend on its output, and msgspec refuses the lone surrogates
+that stand for the bytes of a device name that is not UTF-8.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TypeVar
+from typing import Annotated, TypeVar
+
+import msgspec
+from msgspec import Meta
 
 T = TypeVar("T")
 
 INT32 = (-(1 << 31), (1 << 31) - 1)
 UINT16 = (0, 0xFFFF)
-COUNTER = (0, (1 << 63) - 1)
+
+Int32 = Annotated[int, Meta(ge=INT32[0], le=INT32[1])]
+UInt16 = Annotated[int, Meta(ge=0, le=UINT16[1])]
+Counter = Annotated[int, Meta(ge=0, le=(1 << 63) - 1)]
+DeviceNumber = Annotated[int, Meta(ge=0, lt=1 << 20)]
+ShortText = Annotated[str, Meta(max_length=64, pattern=r"\A[^\0]*\Z")]
+Text = Annotated[str, Meta(max_length=4096, pattern=r"\A[^\0]*\Z")]
+# An address is in upper case. It becomes part of a mirror's phys, so it has no space or slash.
+Address = Annotated[str, Meta(max_length=64, pattern=r"\A(?!.*[a-z/])[!-~]+\Z")]
 
 
 class InvalidValueError(ValueError):
     """A value is invalid. The message names the value and the valid ones."""
+
+
+def convert(value: object, kind: type[T], where: str) -> T:
+    """Convert a parsed JSON value to the type ``kind``."""
+    try:
+        return msgspec.convert(value, kind, str_keys=True)
+    except (msgspec.ValidationError, UnicodeEncodeError) as error:
+        raise InvalidValueError(f"{where}: {error}") from None
 
 
 def integer(value: object, where: str, minimum: int, maximum: int) -> int:
@@ -36,43 +59,6 @@ def text(value: object, where: str, maximum: int) -> str:
             f"{where}: expected text of at most {maximum} characters, got {printable(value)}"
         )
     return value
-
-
-def boolean(value: object, where: str) -> bool:
-    """Return ``value`` if it is a bool."""
-    if not isinstance(value, bool):
-        raise InvalidValueError(f"{where}: expected true or false, got {printable(value)}")
-    return value
-
-
-def items(value: object, where: str, maximum: int) -> list[object]:
-    """Return ``value`` if it is an array of at most ``maximum`` items."""
-    if not isinstance(value, list) or len(value) > maximum:
-        raise InvalidValueError(
-            f"{where}: expected an array of at most {maximum} items, got {printable(value)}"
-        )
-    return value
-
-
-def members(value: object, where: str) -> dict[str, object]:
-    """Return ``value`` if it is a JSON object."""
-    if not isinstance(value, dict) or not all(isinstance(key, str) for key in value):
-        raise InvalidValueError(f"{where}: expected an object, got {printable(value)}")
-    return value
-
-
-def member(members: dict[str, object], name: str, where: str) -> object:
-    """Return a required member of a JSON object."""
-    if name not in members:
-        raise InvalidValueError(f"{where}: {name} is missing")
-    return members[name]
-
-
-def number_key(key: str, where: str, minimum: int, maximum: int) -> int:
-    """Read the name of a JSON member as a number."""
-    if not (key.isascii() and key.isdigit()):
-        raise InvalidValueError(f"{where}: expected a number as name, got {printable(key)}")
-    return integer(int(key[:12]), where, minimum, maximum)
 
 
 def unique(values: Iterable[T], where: str) -> tuple[T, ...]:

@@ -9,19 +9,20 @@ device number while the device disconnects and returns.
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import asdict, dataclass, field
 from types import MappingProxyType
-from typing import Any, NamedTuple
+from typing import Annotated, Any, NamedTuple
 
 from inputid import codes
+from msgspec import Meta, Struct
 
 from . import _checks as checks
 from . import _formats
 from . import _limits as limits
-from ._checks import InvalidValueError
+from ._checks import Address, Counter, DeviceNumber, InvalidValueError, ShortText, Text
 from ._lights import Lights
-from ._snapshot import Snapshot, read_axis_code, read_codes
+from ._snapshot import AxisCode, Snapshot
 
 INPUT_MAJOR = 13
 MAX_PERIPHERALS = 256
@@ -30,8 +31,16 @@ MAX_NODES = 32
 """The largest number of nodes of one peripheral."""
 MAX_RESERVED = 1024
 """The largest number of reserved device numbers in a desired state."""
-MAX_ADDRESS = 64  # characters
-MAX_TEXT = 4096  # characters
+
+_Addresses = Annotated[tuple[Address, ...], Meta(max_length=MAX_PERIPHERALS)]
+_Objects = Annotated[list[dict[str, Any]], Meta(max_length=MAX_PERIPHERALS)]
+_EventType = Annotated[int, Meta(ge=0, lt=limits.EV_CNT)]
+_Setting = Annotated[int, Meta(ge=0, le=checks.INT32[1])]
+
+
+class _AxisMembers(Struct):
+    fuzz: _Setting | None = None
+    flat: _Setting | None = None
 
 
 @dataclass(frozen=True)
@@ -42,7 +51,7 @@ class DesiredNode:
     """
 
     snapshot: Snapshot
-    types: frozenset[int] | None = frozenset()
+    types: Annotated[frozenset[_EventType], Meta(max_length=limits.EV_CNT)] | None = frozenset()
 
 
 class Axis(NamedTuple):
@@ -101,21 +110,21 @@ class DesiredPeripheral:
       reads its mirror, so it plays only by feeding the mirror of another gamepad.
     """
 
-    address: str
-    adapter: str | None = None
-    nodes: tuple[DesiredNode, ...] = ()
+    address: Address
+    adapter: Address | None = None
+    nodes: Annotated[tuple[DesiredNode, ...], Meta(max_length=MAX_NODES)] = ()
     axes: Mapping[int, Axis] = field(default_factory=dict)
     awake: bool | None = None
     exclusive: bool = False
-    last_disconnection: str = field(default="", kw_only=True)
+    last_disconnection: ShortText = field(default="", kw_only=True)
     rumble: bool = field(default=False, kw_only=True)
     lights: Lights = field(default_factory=Lights, kw_only=True)
     wake_press: bool = field(default=True, kw_only=True)
-    idle_timeout: int = field(default=0, kw_only=True)
+    idle_timeout: Counter = field(default=0, kw_only=True)
     hidraw: bool = field(default=False, kw_only=True)
     cable: bool = field(default=False, kw_only=True)
-    disconnected_by: str = field(default="", kw_only=True)
-    wanted_seat: str = field(default="", kw_only=True)
+    disconnected_by: ShortText = field(default="", kw_only=True)
+    wanted_seat: Address = field(default="", kw_only=True)
     guest: bool = field(default=False, kw_only=True)
 
     def __post_init__(self) -> None:
@@ -144,10 +153,13 @@ class ReservedNumber(NamedTuple):
     previous container can neither read nor change.
     """
 
-    major: int
-    minor: int
-    address: str
-    fingerprint: str
+    major: Annotated[int, Meta(ge=0, le=0xFFF)]
+    minor: DeviceNumber
+    address: Address
+    fingerprint: ShortText
+
+
+_Numbers = Annotated[tuple[ReservedNumber, ...], Meta(max_length=MAX_RESERVED)]
 
 
 @dataclass(frozen=True)
@@ -163,9 +175,11 @@ class DesiredState:
     """
 
     peripherals: tuple[DesiredPeripheral, ...] = ()
-    reserved: tuple[ReservedNumber, ...] = ()
-    reserved_joysticks: tuple[ReservedNumber, ...] = field(default=(), kw_only=True)
-    player_groups: tuple[tuple[str, ...], ...] = field(default=(), kw_only=True)
+    reserved: _Numbers = ()
+    reserved_joysticks: _Numbers = field(default=(), kw_only=True)
+    player_groups: Annotated[tuple[_Addresses, ...], Meta(max_length=MAX_PERIPHERALS)] = field(
+        default=(), kw_only=True
+    )
 
     def __post_init__(self) -> None:
         gamepads = (address for group in self.player_groups for address in group)
@@ -184,18 +198,13 @@ class DesiredState:
     def from_mapping(cls, value: object) -> DesiredState:
         """Read the members of a JSON object; unknown ones are ignored. Raises InvalidValueError."""
         members = _formats.members(value, "desired")
-        items = checks.items(members.get("peripherals", []), "peripherals", MAX_PERIPHERALS)
-        peripherals = tuple(
-            _read_peripheral(item, f"peripherals[{index}]") for index, item in enumerate(items)
-        )
-        checks.unique((peripheral.address for peripheral in peripherals), "peripherals: address")
-        groups = checks.items(members.get("player_groups", []), "player_groups", MAX_PERIPHERALS)
-        return cls(
-            peripherals,
-            _read_numbers(members, "reserved"),
-            reserved_joysticks=_read_numbers(members, "reserved_joysticks"),
-            player_groups=tuple(_read_addresses(group, "player_groups") for group in groups),
-        )
+        peripherals = _read_peripherals(members, _read_node)
+        for index, peripheral in enumerate(peripherals):
+            where = f"peripherals[{index}].axes"
+            peripheral["axes"] = _read_axes(peripheral.get("axes", {}), where)
+        state = checks.convert(members | {"peripherals": peripherals}, cls, "desired")
+        checks.unique((item.address for item in state.peripherals), "peripherals: address")
+        return state
 
     @property
     def digest(self) -> str:
@@ -230,23 +239,23 @@ class NodeState:
     """
 
     snapshot: Snapshot
-    path: str | None = None
-    major: int | None = None
-    minor: int | None = None
+    path: Text | None = None
+    major: DeviceNumber | None = None
+    minor: DeviceNumber | None = None
     connected: bool = False
-    events: int = 0
-    losses: int = 0
-    error: str = ""
-    differences: tuple[str, ...] = ()
-    input_path: str | None = None
+    events: Counter = 0
+    losses: Counter = 0
+    error: Text = ""
+    differences: Annotated[tuple[Text, ...], Meta(max_length=256)] = ()
+    input_path: Text | None = None
     replaced: bool = False
     reserved: bool = False
-    reads: int = 0
-    device: str = ""
-    frames: int = field(default=0, kw_only=True)
+    reads: Counter = 0
+    device: ShortText = ""
+    frames: Counter = field(default=0, kw_only=True)
     rumble: bool = field(default=False, kw_only=True)
     can_rumble: bool = field(default=False, kw_only=True)
-    joystick: int | None = field(default=None, kw_only=True)
+    joystick: DeviceNumber | None = field(default=None, kw_only=True)
 
     def to_json(self) -> str:
         """Return the JSON object as one line of ASCII."""
@@ -261,12 +270,12 @@ class HidrawState:
     virtual device itself, and ``reserved`` means that its number is reserved, as in ``NodeState``.
     """
 
-    path: str = ""
-    major: int = 0
-    minor: int = 0
-    device: str = ""
+    path: Text = ""
+    major: DeviceNumber = 0
+    minor: DeviceNumber = 0
+    device: ShortText = ""
     reserved: bool = False
-    error: str = ""
+    error: Text = ""
 
 
 @dataclass(frozen=True)
@@ -288,17 +297,17 @@ class PeripheralState:
     gamepad whose ``seat`` is a guest feeds no program.
     """
 
-    address: str
-    nodes: tuple[NodeState, ...] = ()
-    error: str = ""
+    address: Address
+    nodes: Annotated[tuple[NodeState, ...], Meta(max_length=2 * MAX_NODES)] = ()
+    error: Text = ""
     idle: bool = field(default=False, kw_only=True)
     on_usb: bool = field(default=False, kw_only=True)
     on_cable: bool = field(default=False, kw_only=True)
     hidraw: HidrawState | None = field(default=None, kw_only=True)
     waits_for_udev: bool = field(default=False, kw_only=True)
-    seat: str = field(default="", kw_only=True)
-    possible_seats: tuple[str, ...] = field(default=(), kw_only=True)
-    granted_seat: str = field(default="", kw_only=True)
+    seat: Address = field(default="", kw_only=True)
+    possible_seats: _Addresses = field(default=(), kw_only=True)
+    granted_seat: Address = field(default="", kw_only=True)
     guest: bool = field(default=False, kw_only=True)
 
 
@@ -312,9 +321,9 @@ class Observed:
     """
 
     peripherals: tuple[PeripheralState, ...] = ()
-    placeholders: tuple[int, ...] = ()
-    desired_digest: str = ""
-    instance: str = field(default="", compare=False, kw_only=True)
+    placeholders: Annotated[tuple[DeviceNumber, ...], Meta(max_length=MAX_RESERVED)] = ()
+    desired_digest: ShortText = ""
+    instance: ShortText = field(default="", compare=False, kw_only=True)
 
     def to_mapping(self) -> dict[str, object]:
         """Return the members of the JSON object."""
@@ -347,17 +356,8 @@ class Observed:
     def from_mapping(cls, value: object) -> Observed:
         """Read the members of a JSON object; unknown ones are ignored. Raises InvalidValueError."""
         members = _formats.members(value, "observed")
-        items = checks.items(members.get("peripherals", []), "peripherals", MAX_PERIPHERALS)
-        minors = checks.items(members.get("placeholders", []), "placeholders", MAX_RESERVED)
-        return cls(
-            tuple(
-                _read_peripheral_state(item, f"peripherals[{index}]")
-                for index, item in enumerate(items)
-            ),
-            tuple(checks.integer(minor, "placeholders", 0, 1 << 20) for minor in minors),
-            checks.text(members.get("desired_digest", ""), "desired_digest", 64),
-            instance=checks.text(members.get("instance", ""), "instance", 64),
-        )
+        peripherals = _read_peripherals(members, _read_node_state)
+        return checks.convert(members | {"peripherals": peripherals}, cls, "observed")
 
 
 def _present(**members: object) -> dict[str, object]:
@@ -397,102 +397,6 @@ def _peripheral_members(peripheral: DesiredPeripheral) -> dict[str, object]:
     }
 
 
-def _read_peripheral(value: object, where: str) -> DesiredPeripheral:
-    members = checks.members(value, where)
-    adapter = members.get("adapter")
-    awake = members.get("awake")
-    items = checks.items(members.get("nodes", []), f"{where}.nodes", MAX_NODES)
-    return DesiredPeripheral(
-        address=_read_address(checks.member(members, "address", where), f"{where}.address"),
-        adapter=None if adapter is None else _read_address(adapter, f"{where}.adapter"),
-        nodes=tuple(
-            _read_node(item, f"{where}.nodes[{index}]") for index, item in enumerate(items)
-        ),
-        axes=_read_axes(members.get("axes", {}), f"{where}.axes"),
-        awake=None if awake is None else checks.boolean(awake, f"{where}.awake"),
-        exclusive=_read_flag(members, "exclusive", where),
-        last_disconnection=checks.text(
-            members.get("last_disconnection", ""), f"{where}.last_disconnection", 64
-        ),
-        rumble=_read_flag(members, "rumble", where),
-        lights=_read_lights(members.get("lights", {}), f"{where}.lights"),
-        wake_press=checks.boolean(members.get("wake_press", True), f"{where}.wake_press"),
-        idle_timeout=_read_counter(members, "idle_timeout", where),
-        hidraw=_read_flag(members, "hidraw", where),
-        cable=_read_flag(members, "cable", where),
-        disconnected_by=checks.text(
-            members.get("disconnected_by", ""), f"{where}.disconnected_by", 64
-        ),
-        wanted_seat=_read_optional_address(members, "wanted_seat", where),
-        guest=_read_flag(members, "guest", where),
-    )
-
-
-def _read_addresses(value: object, where: str) -> tuple[str, ...]:
-    return tuple(_read_address(item, where) for item in checks.items(value, where, MAX_PERIPHERALS))
-
-
-def _read_lights(value: object, where: str) -> Lights:
-    members: Mapping[str, Any] = checks.members(value, where)
-    try:
-        return Lights(members.get("player"), members.get("color"))
-    except InvalidValueError as error:
-        raise InvalidValueError(f"{where}.{error}") from None
-
-
-def _read_address(value: object, where: str) -> str:
-    """Read an address. It becomes part of the mirror's phys, so spaces and slashes are refused."""
-    address = checks.text(value, where, MAX_ADDRESS)
-    graphic = address.isascii() and address.isprintable() and not set(address) & {" ", "/"}
-    if not address or not graphic or address != address.upper():
-        raise InvalidValueError(f"{where}: not an upper-case address: {checks.printable(value)}")
-    return address
-
-
-def _read_node(value: object, where: str) -> DesiredNode:
-    members = checks.members(value, where)
-    types = checks.member(members, "types", where)
-    snapshot = Snapshot.from_mapping(checks.member(members, "snapshot", where), f"{where}.snapshot")
-    if types is None:
-        return DesiredNode(snapshot, None)
-    return DesiredNode(snapshot, frozenset(read_codes(types, f"{where}.types", limits.EV_CNT)))
-
-
-def _read_axes(value: object, where: str) -> dict[int, Axis]:
-    axes = {}
-    for key, settings in checks.members(value, where).items():
-        code = read_axis_code(key, where)
-        if code == codes.ABS_MT_SLOT:
-            raise InvalidValueError(f"{where}: ABS_MT_SLOT cannot be changed")
-        members = checks.members(settings, f"{where}.{code}")
-        axes[code] = Axis(
-            *(_read_setting(members.get(name), f"{where}.{code}.{name}") for name in Axis._fields)
-        )
-    return axes
-
-
-def _read_setting(value: object, where: str) -> int | None:
-    return None if value is None else checks.integer(value, where, 0, checks.INT32[1])
-
-
-def _read_numbers(members: dict[str, object], name: str) -> tuple[ReservedNumber, ...]:
-    items = checks.items(members.get(name, []), name, MAX_RESERVED)
-    return tuple(_read_reserved(item, f"{name}[{index}]") for index, item in enumerate(items))
-
-
-def _read_reserved(value: object, where: str) -> ReservedNumber:
-    items = checks.items(value, where, 4)
-    if len(items) != 4:
-        raise InvalidValueError(f"{where}: expected [major, minor, address, fingerprint]")
-    major, minor, address, fingerprint = items
-    return ReservedNumber(
-        checks.integer(major, f"{where}: major", 0, 0xFFF),
-        checks.integer(minor, f"{where}: minor", 0, (1 << 20) - 1),
-        _read_address(address, f"{where}: address"),
-        checks.text(fingerprint, f"{where}: fingerprint", 64),
-    )
-
-
 def _node_state_members(state: NodeState) -> dict[str, object]:
     return {
         **vars(state),
@@ -501,85 +405,41 @@ def _node_state_members(state: NodeState) -> dict[str, object]:
     }
 
 
-def _read_peripheral_state(value: object, where: str) -> PeripheralState:
-    members = checks.members(value, where)
-    nodes = checks.items(members.get("nodes", []), f"{where}.nodes", 2 * MAX_NODES)
-    return PeripheralState(
-        _read_address(checks.member(members, "address", where), f"{where}.address"),
-        tuple(
-            _read_node_state(item, f"{where}.nodes[{index}]") for index, item in enumerate(nodes)
-        ),
-        checks.text(members.get("error", ""), f"{where}.error", MAX_TEXT),
-        idle=_read_flag(members, "idle", where),
-        on_usb=_read_flag(members, "on_usb", where),
-        on_cable=_read_flag(members, "on_cable", where),
-        hidraw=read_hidraw(members["hidraw"], f"{where}.hidraw") if "hidraw" in members else None,
-        waits_for_udev=_read_flag(members, "waits_for_udev", where),
-        seat=_read_optional_address(members, "seat", where),
-        possible_seats=_read_addresses(
-            members.get("possible_seats", []), f"{where}.possible_seats"
-        ),
-        granted_seat=_read_optional_address(members, "granted_seat", where),
-        guest=_read_flag(members, "guest", where),
-    )
+def _read_peripherals(
+    members: Mapping[str, Any], read_node: Callable[[dict[str, Any], str], object]
+) -> list[dict[str, Any]]:
+    """Return the JSON objects of a state's peripherals, with each node read by ``read_node``.
+
+    msgspec cannot read a node by itself, because the JSON of a snapshot differs from its fields.
+    """
+    peripherals = checks.convert(members.get("peripherals", []), _Objects, "peripherals")
+    for index, peripheral in enumerate(peripherals):
+        where = f"peripherals[{index}].nodes"
+        nodes = checks.convert(peripheral.get("nodes", []), _Objects, where)
+        peripheral["nodes"] = [
+            read_node(node, f"{where}[{number}]") for number, node in enumerate(nodes)
+        ]
+    return peripherals
 
 
-def read_hidraw(value: object, where: str) -> HidrawState:
-    """Return the state of a hidraw device from its JSON object. Raises InvalidValueError."""
-    members = checks.members(value, where)
-    return HidrawState(
-        path=_read_optional_text(members, "path", where) or "",
-        major=_read_optional_number(members, "major", where) or 0,
-        minor=_read_optional_number(members, "minor", where) or 0,
-        device=checks.text(members.get("device", ""), f"{where}.device", 64),
-        reserved=_read_flag(members, "reserved", where),
-        error=_read_optional_text(members, "error", where) or "",
-    )
+def _read_node(members: dict[str, Any], where: str) -> DesiredNode:
+    if "types" not in members:
+        raise InvalidValueError(f"{where}: types is missing")
+    return checks.convert(_with_snapshot(members, where), DesiredNode, where)
 
 
-def _read_node_state(value: object, where: str) -> NodeState:
-    members = _formats.members(value, where)
-    items = checks.items(members.get("differences", []), f"{where}.differences", 256)
-    snapshot = checks.member(members, "snapshot", where)
-    return NodeState(
-        snapshot=Snapshot.from_mapping(snapshot, f"{where}.snapshot"),
-        path=_read_optional_text(members, "path", where),
-        major=_read_optional_number(members, "major", where),
-        minor=_read_optional_number(members, "minor", where),
-        input_path=_read_optional_text(members, "input_path", where),
-        error=checks.text(members.get("error", ""), f"{where}.error", MAX_TEXT),
-        differences=tuple(checks.text(item, f"{where}.differences", MAX_TEXT) for item in items),
-        connected=_read_flag(members, "connected", where),
-        replaced=_read_flag(members, "replaced", where),
-        reserved=_read_flag(members, "reserved", where),
-        events=_read_counter(members, "events", where),
-        losses=_read_counter(members, "losses", where),
-        reads=_read_counter(members, "reads", where),
-        frames=_read_counter(members, "frames", where),
-        device=checks.text(members.get("device", ""), f"{where}.device", 64),
-        rumble=_read_flag(members, "rumble", where),
-        can_rumble=_read_flag(members, "can_rumble", where),
-        joystick=_read_optional_number(members, "joystick", where),
-    )
+def _read_node_state(members: dict[str, Any], where: str) -> NodeState:
+    return checks.convert(_with_snapshot(members, where), NodeState, where)
 
 
-def _read_flag(members: dict[str, object], name: str, where: str) -> bool:
-    return checks.boolean(members.get(name, False), f"{where}.{name}")
+def _with_snapshot(members: dict[str, Any], where: str) -> dict[str, object]:
+    snapshot = Snapshot.from_mapping(members.get("snapshot"), f"{where}.snapshot")
+    return _formats.members(members, where) | {"snapshot": snapshot}
 
 
-def _read_counter(members: dict[str, object], name: str, where: str) -> int:
-    return checks.integer(members.get(name, 0), f"{where}.{name}", *checks.COUNTER)
-
-
-def _read_optional_address(members: dict[str, object], name: str, where: str) -> str:
-    return _read_address(members[name], f"{where}.{name}") if name in members else ""
-
-
-def _read_optional_text(members: dict[str, object], name: str, where: str) -> str | None:
-    value = members.get(name)
-    return None if value is None else checks.text(value, f"{where}.{name}", MAX_TEXT)
-
-
-def _read_optional_number(members: dict[str, object], name: str, where: str) -> int | None:
-    value = members.get(name)
-    return None if value is None else checks.integer(value, f"{where}.{name}", 0, (1 << 20) - 1)
+def _read_axes(value: object, where: str) -> dict[int, Axis]:
+    """Read the settings of axes, which are JSON objects. For ``Axis``, msgspec expects an array."""
+    axes = checks.convert(value, dict[AxisCode, _AxisMembers], where)
+    if codes.ABS_MT_SLOT in axes:
+        raise InvalidValueError(f"{where}: ABS_MT_SLOT cannot be changed")
+    return {code: Axis(axis.fuzz, axis.flat) for code, axis in axes.items()}

@@ -22,6 +22,8 @@ from __future__ import annotations
 
 import json
 
+from msgspec import Struct
+
 from . import _checks as checks
 from . import _formats
 from ._checks import InvalidValueError
@@ -47,6 +49,11 @@ class MessageError(Exception):
         super().__init__(f"{name}: {message}")
         self.name = name
         self.message = message
+
+
+class _Error(Struct):
+    name: checks.ShortText
+    message: checks.Text = ""
 
 
 def desired_line(desired: DesiredState) -> bytes:
@@ -80,7 +87,7 @@ def read_request(line: bytes) -> DesiredState | None:
     if "ping" in message:
         return None
     try:
-        return DesiredState.from_mapping(checks.member(message, "desired", "message"))
+        return DesiredState.from_mapping(message.get("desired"))
     except InvalidValueError as error:
         raise MessageError(INVALID, str(error)) from None
 
@@ -92,11 +99,9 @@ def read_response(line: bytes) -> Observed | MessageError | None:
         return None
     try:
         if "error" in message:
-            error = checks.members(message["error"], "error")
-            name = checks.text(checks.member(error, "name", "error"), "error.name", 64)
-            text = checks.text(error.get("message", ""), "error.message", 4096)
-            return MessageError(name, text)
-        return Observed.from_mapping(checks.member(message, "observed", "message"))
+            reported = checks.convert(message["error"], _Error, "error")
+            return MessageError(reported.name, reported.message)
+        return Observed.from_mapping(message.get("observed"))
     except InvalidValueError as error:
         raise MessageError(INVALID, str(error)) from None
 

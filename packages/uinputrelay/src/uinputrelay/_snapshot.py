@@ -4,23 +4,39 @@ from __future__ import annotations
 
 import hashlib
 import json
-import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 from types import MappingProxyType
-from typing import NamedTuple
+from typing import Annotated, NamedTuple
 
 import inputid
 from inputid import codes
+from msgspec import Meta, Struct
 
 from . import _checks as checks
 from . import _formats
 from . import _limits as limits
-from ._checks import InvalidValueError
+from ._checks import Int32, InvalidValueError
 
 MAX_NAME = 256  # characters; HID drivers cut names to 128, and no other driver has longer names
 _SURFACES = frozenset({"touchpad", "touchscreen", "tablet", "tablet_pad"})
+
+AxisCode = Annotated[int, Meta(ge=0, lt=limits.CODE_COUNTS[codes.EV_ABS])]
+_Codes = Annotated[tuple[int, ...], Meta(max_length=limits.CODE_COUNTS[codes.EV_KEY])]
+_Report = Annotated[str, Meta(max_length=128, pattern=r"\A([0-9a-f]{2})+\Z")]
+
+
+class _Stored(Struct):
+    """The JSON object of a snapshot. ``Snapshot`` itself checks the other ranges."""
+
+    name: str
+    id: tuple[int, int, int, int]
+    props: _Codes = ()
+    types: Mapping[int, _Codes] = {}
+    abs: Mapping[int, tuple[int, int, int, int, int, int]] = {}
+    rests: Mapping[AxisCode, Int32] = {}
+    features: Mapping[Annotated[int, Meta(ge=0, le=255)], _Report] = {}
 
 
 class AbsInfo(NamedTuple):
@@ -159,25 +175,21 @@ class Snapshot:
 
         ``where`` is the path of the object in the JSON document, for error messages.
         """
-        members = _formats.members(value, where)
-        ids = checks.items(checks.member(members, "id", where), f"{where}.id", 4)
-        if len(ids) != 4:
-            raise InvalidValueError(f"{where}.id: expected [bus, vendor, product, version]")
-        bus, vendor, product, version = (
-            checks.integer(number, f"{where}.id", *checks.UINT16) for number in ids
-        )
-        return cls(
-            name=checks.text(checks.member(members, "name", where), f"{where}.name", MAX_NAME),
-            bus=bus,
-            vendor=vendor,
-            product=product,
-            version=version,
-            props=read_codes(members.get("props", []), f"{where}.props", limits.INPUT_PROP_CNT),
-            types=_read_types(members.get("types", {}), f"{where}.types"),
-            absinfo=_read_absinfo(members.get("abs", {}), f"{where}.abs"),
-            rests=_read_rests(members.get("rests", {}), f"{where}.rests"),
-            features=_read_features(members.get("features", {}), f"{where}.features"),
-        )
+        stored = checks.convert(_formats.members(value, where), _Stored, where)
+        axes = {code: AbsInfo(*numbers) for code, numbers in stored.abs.items()}
+        features = {number: bytes.fromhex(text) for number, text in stored.features.items()}
+        try:
+            return cls(
+                stored.name,
+                *stored.id,
+                props=stored.props,
+                types=stored.types,
+                absinfo=axes,
+                rests=stored.rests,
+                features=features,
+            )
+        except InvalidValueError as error:
+            raise InvalidValueError(where + str(error).removeprefix("snapshot")) from None
 
     def to_json(self) -> str:
         """Return the JSON object as one line of ASCII."""
@@ -191,18 +203,6 @@ class Snapshot:
         except (ValueError, RecursionError) as error:
             raise InvalidValueError(f"snapshot: not JSON: {error}") from None
         return cls.from_mapping(value)
-
-
-def read_codes(value: object, where: str, count: int) -> tuple[int, ...]:
-    """Read a JSON array of numbers below ``count``. Raises InvalidValueError."""
-    return tuple(
-        checks.integer(code, where, 0, count - 1) for code in checks.items(value, where, count)
-    )
-
-
-def read_axis_code(key: str, where: str) -> int:
-    """Read the name of a JSON member as the code of an axis. Raises InvalidValueError."""
-    return checks.number_key(key, where, 0, limits.CODE_COUNTS[codes.EV_ABS] - 1)
 
 
 def _check(snapshot: Snapshot) -> None:
@@ -227,44 +227,6 @@ def _check(snapshot: Snapshot) -> None:
         checks.integer(code, "snapshot.abs", 0, limits.CODE_COUNTS[codes.EV_ABS] - 1)
         for number in axis:
             checks.integer(number, f"snapshot.abs.{code}", *checks.INT32)
-
-
-def _read_types(value: object, where: str) -> dict[int, tuple[int, ...]]:
-    types = {}
-    for key, item in checks.members(value, where).items():
-        event_type = checks.number_key(key, where, 0, limits.EV_CNT - 1)
-        count = limits.CODE_COUNTS.get(event_type, 0)
-        types[event_type] = read_codes(item, f"{where}.{event_type}", count)
-    return types
-
-
-def _read_absinfo(value: object, where: str) -> dict[int, AbsInfo]:
-    axes = {}
-    for key, item in checks.members(value, where).items():
-        code = read_axis_code(key, where)
-        numbers = checks.items(item, f"{where}.{code}", 6)
-        if len(numbers) != 6:
-            raise InvalidValueError(f"{where}.{code}: expected [{', '.join(AbsInfo._fields)}]")
-        axes[code] = AbsInfo(
-            *(checks.integer(number, f"{where}.{code}", *checks.INT32) for number in numbers)
-        )
-    return axes
-
-
-def _read_rests(value: object, where: str) -> dict[int, int]:
-    return {
-        read_axis_code(key, where): checks.integer(position, f"{where}.{key}", *checks.INT32)
-        for key, position in checks.members(value, where).items()
-    }
-
-
-def _read_features(value: object, where: str) -> dict[int, bytes]:
-    features = {}
-    for key, text in checks.members(value, where).items():
-        if not re.fullmatch("([0-9a-f]{2})+", checks.text(text, f"{where}.{key}", 128)):
-            raise InvalidValueError(f"{where}.{key}: expected pairs of hexadecimal digits")
-        features[checks.number_key(key, where, 0, 255)] = bytes.fromhex(str(text))
-    return features
 
 
 def _capabilities(snapshot: Snapshot) -> dict[str, object]:

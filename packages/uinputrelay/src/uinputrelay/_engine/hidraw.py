@@ -26,7 +26,7 @@ from .._hidraw.gamepad import Gamepad
 from .._hidraw.kernellog import KernelLog
 from .._hidraw.mirror import HidrawMirror
 from .._hidraw.report_filter import MODELS, has_hidraw
-from .._model import INPUT_MAJOR, DesiredState, HidrawState, MirrorId, read_hidraw
+from .._model import INPUT_MAJOR, DesiredState, HidrawState, MirrorId
 from .eventloop import IMMEDIATELY, EventLoop
 from .node import MirroredNode
 
@@ -159,7 +159,7 @@ class HidrawDevices:
     def _continue(self, address: str, fd: int, record: bytes) -> None:
         try:
             members = _formats.members(json.loads(record), "hidraw")
-            state = read_hidraw(members, "hidraw")
+            state = checks.convert(members, HidrawState, "hidraw")
             product = checks.integer(members.get("product"), "hidraw.product", *checks.UINT16)
             if memory := self._store.inherited.get(f"{_MEMORY}{address}"):
                 _formats.members(json.loads(memory.record), "effects")

@@ -21,6 +21,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import partial
 
+from msgspec import Struct
+
 from .. import _checks as checks
 from .. import _formats
 from .._feedback.effects import SIZE
@@ -32,7 +34,7 @@ from .._inputs.source import Source
 from .._mirrors.keyboard import continue_mirror
 from .._mirrors.spec import PLACEHOLDER, MirrorSpec, mirror_spec
 from .._mirrors.uinput import Mirror
-from .._model import MAX_ADDRESS, DesiredState, MirrorId
+from .._model import DesiredState, MirrorId
 from .._snapshot import Snapshot
 
 _log = logging.getLogger("uinputrelay")
@@ -45,6 +47,17 @@ _EFFECTS = "effects of "
 _READER = "reader of "
 _SNAPSHOT = "snapshot"
 _WITH_RUMBLE = "snapshot_with_rumble"
+
+
+class _MirrorRecord(Struct):
+    address: checks.ShortText
+    ordinal: checks.UInt16
+    index: checks.UInt16
+
+
+class _InputRecord(Struct):
+    mirror: tuple[checks.ShortText, checks.ShortText, checks.UInt16]
+    exclusive: bool
 
 
 @dataclass(frozen=True)
@@ -250,17 +263,9 @@ def _read_mirror(record: bytes) -> tuple[MirrorId, int, Snapshot, bool]:
     """
     members = _formats.members(json.loads(record), "mirror")
     snapshot = Snapshot.from_mapping(members.get(_WITH_RUMBLE, members.get(_SNAPSHOT)))
-    address = checks.text(members.get("address"), "mirror.address", MAX_ADDRESS)
-    ordinal, index = (
-        checks.integer(members.get(name), f"mirror.{name}", *checks.UINT16)
-        for name in ("ordinal", "index")
-    )
-    return (
-        MirrorId(address, snapshot.fingerprint, ordinal),
-        index,
-        snapshot,
-        _WITH_RUMBLE in members,
-    )
+    stored = checks.convert(members, _MirrorRecord, "mirror")
+    mirror_id = MirrorId(stored.address, snapshot.fingerprint, stored.ordinal)
+    return mirror_id, stored.index, snapshot, _WITH_RUMBLE in members
 
 
 def _check_effects(kept: Kept) -> None:
@@ -279,11 +284,5 @@ def _read_input(record: bytes) -> tuple[MirrorId, bool]:
 
     Return the id of the node's mirror, and whether the node is grabbed.
     """
-    members = _formats.members(json.loads(record), "input")
-    address, fingerprint, ordinal = checks.items(members.get("mirror"), "input.mirror", 3)
-    mirror_id = MirrorId(
-        checks.text(address, "input.mirror", MAX_ADDRESS),
-        checks.text(fingerprint, "input.mirror", 64),
-        checks.integer(ordinal, "input.mirror", *checks.UINT16),
-    )
-    return mirror_id, checks.boolean(members.get("exclusive"), "input.exclusive")
+    stored = checks.convert(_formats.members(json.loads(record), "input"), _InputRecord, "input")
+    return MirrorId(*stored.mirror), stored.exclusive

@@ -9,6 +9,9 @@ import json
 import logging
 from collections.abc import Callable, Hashable, Iterator, Mapping
 from dataclasses import asdict, replace
+from typing import Annotated
+
+from msgspec import Meta, Struct
 
 from .. import _checks as checks
 from .. import _formats
@@ -16,7 +19,7 @@ from .._handover.store import DescriptorStore
 from .._lights import Lights
 from .._mirrors.layouts import family_of
 from .._mirrors.split import is_gamepad
-from .._model import MAX_ADDRESS, MAX_TEXT, DesiredPeripheral, DesiredState, MirrorId
+from .._model import DesiredPeripheral, DesiredState, MirrorId
 from .node import MirroredNode
 from .seating import PAUSE, REST, Gamepad, Player, possible_seats, seat
 
@@ -24,6 +27,16 @@ _log = logging.getLogger("uinputrelay")
 
 _KEPT = "players"
 _SWITCHED_OFF = "device"  # as ``DesiredPeripheral.disconnected_by``
+
+
+class _StoredPlayer(Struct):
+    seat: checks.ShortText
+    connection: checks.Text
+    is_touched: bool
+    disconnected_by: checks.ShortText = ""
+    until: Annotated[float, Meta(gt=-(1 << 40), lt=1 << 40)] | None = None
+    has_joined: bool | None = None
+    granted_seat: checks.ShortText = ""
 
 
 class Players:
@@ -213,37 +226,19 @@ def _player_members(player: Player) -> dict[str, object]:
 def read_players(data: bytes, now: float) -> dict[str, Player]:
     """Parse the result of ``write_players``; no data means no players. Raises ValueError."""
     stored = _formats.members(json.loads(data or b"{}"), "players")
-    members = checks.members(stored.get("players", {}), "players")
-    players = {address: _read_player(value, now) for address, value in members.items()}
+    members = checks.convert(stored.get("players", {}), dict[str, _StoredPlayer], "players")
+    players = {address: _player(value, now) for address, value in members.items()}
     if sorted(player.seat for player in players.values()) != sorted(players):
         raise ValueError("players: each mirror needs exactly one gamepad")
     return players
 
 
-def _read_player(value: object, now: float) -> Player:
-    members = checks.members(value, "player")
-    until = members.get("until")
-    if until is None:
-        until = 0.0
-    if not (isinstance(until, int | float) and abs(until) < 1 << 40):
-        raise ValueError("player.until: expected a time")
-    connection = checks.text(members.get("connection"), "player.connection", MAX_TEXT)
-    if "has_joined" in members:
-        has_joined = checks.boolean(members["has_joined"], "player.has_joined")
-    else:
+def _player(stored: _StoredPlayer, now: float) -> Player:
+    until = stored.until or 0.0
+    has_joined = stored.has_joined
+    if has_joined is None:
         # The relay of 0.6.0 has stored the end of a short hold, and not the time of the last press.
-        is_touched = checks.boolean(members.get("is_touched"), "player.is_touched")
-        was_lost = (
-            bool(until) and not connection and members.get("disconnected_by") != _SWITCHED_OFF
-        )
-        has_joined = is_touched or was_lost
-        until = now + PAUSE if is_touched else until + REST
-    return Player(
-        seat=checks.text(members.get("seat"), "player.seat", MAX_ADDRESS),
-        connection=connection,
-        has_joined=has_joined,
-        until=until,
-        granted_seat=checks.text(
-            members.get("granted_seat", ""), "player.granted_seat", MAX_ADDRESS
-        ),
-    )
+        was_lost = bool(until) and not stored.connection and stored.disconnected_by != _SWITCHED_OFF
+        has_joined = stored.is_touched or was_lost
+        until = now + PAUSE if stored.is_touched else until + REST
+    return Player(stored.seat, stored.connection, has_joined, until, stored.granted_seat)

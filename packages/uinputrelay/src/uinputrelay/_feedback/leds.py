@@ -25,6 +25,7 @@ SETTLE = 0.25
 # device before it registers them.
 PATIENCE = 20.0
 _KEPT = "lights"
+_StoredValues = dict[str, checks.ShortText]
 
 
 def folder_of(node: InputNode) -> Path:
@@ -117,13 +118,8 @@ def _path(folder: Path, file: str) -> Path:
 def _read_kept(data: bytes) -> dict[Path, Values]:
     try:
         record = _formats.members(json.loads(data or "{}"), _KEPT)
-        return {
-            Path(folder): {
-                file: checks.text(text, _KEPT, 64)
-                for file, text in checks.members(values, _KEPT).items()
-            }
-            for folder, values in checks.members(record.get("before", {}), _KEPT).items()
-        }
+        folders = checks.convert(record.get("before", {}), dict[str, _StoredValues], _KEPT)
+        return {Path(folder): values for folder, values in folders.items()}
     except ValueError as error:
         _log.warning("cannot restore the lights of the earlier relay: %s", error)
         return {}

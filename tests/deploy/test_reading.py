@@ -16,14 +16,20 @@ pytestmark = [pytest.mark.api, pytest.mark.timeout(600)]
 
 
 @pytest.fixture
-def answers(monkeypatch):
-    """What each successful kubectl process of the plugin has printed."""
+def answers(monkeypatch, client):
+    """What each successful kubectl process of the plugin has printed.
+
+    The namespaces of earlier tests are left out. They keep their claims until they are deleted.
+    """
+    ending = client.get("/api/v1/namespaces?fieldSelector=status.phase%3DTerminating")["items"]
+    earlier = {f"--namespace={item['metadata']['name']}" for item in ending}
     printed = []
     run = Kubectl.run
 
     def recording(*arguments, **options):
         output = run(*arguments, **options)
-        printed.append(output)
+        if earlier.isdisjoint(arguments):
+            printed.append(output)
         return output
 
     monkeypatch.setattr(Kubectl, "run", recording)

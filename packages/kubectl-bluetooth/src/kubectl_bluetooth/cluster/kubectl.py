@@ -12,6 +12,7 @@ import threading
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
+from functools import cached_property
 from itertools import chain
 from typing import IO
 
@@ -63,6 +64,11 @@ class Kubectl:
 
     def __init__(self, *options: str) -> None:
         self._options = options
+
+    @cached_property
+    def versions(self) -> str:
+        """The versions of kubectl and of the API server, as JSON. Raises KubectlError."""
+        return self.run("version", "--output=json")
 
     @property
     def namespace(self) -> str:

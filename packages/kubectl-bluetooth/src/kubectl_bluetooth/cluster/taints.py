@@ -16,7 +16,7 @@ def has_taints(kubectl: Kubectl, namespace: str) -> bool | None:
     template, which a dry run shows. 1.34 keeps them, but evicts wrongly with that gate, so the gate
     has to be off there (kubernetes #132927 and #134434).
     """
-    server = json.loads(kubectl.run("version", "--output=json"))["serverVersion"]
+    server = json.loads(kubectl.versions)["serverVersion"]
     if (int(server["major"]), int(server["minor"].rstrip("+"))) < (1, 35):
         return False
     exactly = {

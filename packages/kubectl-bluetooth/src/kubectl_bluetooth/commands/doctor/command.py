@@ -52,7 +52,7 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str, *, shows_all: bool
     terminal.wait()
     # This check runs first and lets a KubectlError end the command. Without a connection, all other
     # checks would report the same error.
-    findings = list(kubernetes(kubectl.run("version", "--output=json")))
+    findings = list(kubernetes(kubectl.versions))
     with ThreadPoolExecutor() as pool:
         operators = pool.submit(read_cluster.running_operators, kubectl)
         rights = pool.submit(who_may_read_keys, kubectl)

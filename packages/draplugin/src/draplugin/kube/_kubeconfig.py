@@ -5,21 +5,11 @@ from __future__ import annotations
 import asyncio
 import os
 import time
-from dataclasses import dataclass
 from pathlib import Path
 
+from ._context import Context
 from ._errors import NotConfigured
 from ._transport import Endpoint
-
-
-@dataclass(frozen=True, slots=True)
-class Context:
-    """One context of a kubeconfig. Its credentials end at `expires`, in seconds since the epoch."""
-
-    name: str
-    namespace: str
-    endpoint: Endpoint
-    expires: float
 
 
 class Kubeconfig:

@@ -37,8 +37,8 @@ from kubernetes.config.dateutil import parse_rfc3339
 from kubernetes.config.exec_provider import ExecProvider
 from kubernetes.config.kube_config import ConfigNode, FileOrData, KubeConfigMerger
 
+from ._context import Context
 from ._errors import NotConfigured
-from ._kubeconfig import Context
 from ._serviceaccount import tls_context
 from ._transport import Endpoint
 

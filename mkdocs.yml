@@ -46,7 +46,7 @@ nav:
   - Use controllers:
       - Your first controller: docs/start/first-controller.md
       - Convert a privileged Deployment: docs/how-to/from-privileged.md
-      - Give controllers to your program: docs/how-to/workloads.md
+      - Give controllers to your program, choose players, switch programs: docs/how-to/workloads.md
       - Games, media players and browsers: docs/how-to/programs.md
       - Gyro, motion sensors, touchpad and adaptive triggers: docs/how-to/whole-controller.md
       - Add a dead zone to a stick that drifts: docs/how-to/dead-zone.md

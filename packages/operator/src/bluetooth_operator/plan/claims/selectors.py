@@ -94,7 +94,7 @@ def _type_of(value: object) -> str:
 
 def _cached(expression: str, device: str) -> _Result:
     key = hashlib.sha256(json.dumps([expression, device]).encode()).digest()
-    _results[key] = _results.pop(key, None) or _evaluate(expression, device)
+    _results[key] = _results.pop(key) if key in _results else _evaluate(expression, device)
     if len(_results) > _CACHE_SIZE:
         del _results[next(iter(_results))]
     return _results[key]

@@ -5,9 +5,9 @@ from dataclasses import replace
 import pytest
 from bluetooth_operator.kinds.reasons import Reason
 from bluetooth_operator.plan.claims.resource_slice import devices
-from bluetooth_operator.plan.controllers.connecting import connections
 from bluetooth_operator.plan.plan import plan
 from bluetooth_operator.plan.radios.adapters import _conditions
+from bluetooth_operator.plan.usage.connecting import connections
 from bluetooth_operator.world import MissingInputNode, PairingFailure
 from bluezclient import Address, SeenDevice
 from draplugin import Refused

@@ -15,10 +15,10 @@ from bluetooth_operator.kinds.resource_claim import AllocatedClaim
 from bluetooth_operator.plan.actions import Call, Disconnect, SetTrusted, WriteStatus
 from bluetooth_operator.plan.claims.player_requests import answers
 from bluetooth_operator.plan.claims.relay_state import desired_state
-from bluetooth_operator.plan.controllers.connecting import connections
-from bluetooth_operator.plan.controllers.devices_delaying_restart import devices_in_use
 from bluetooth_operator.plan.peripherals import peripherals
 from bluetooth_operator.plan.plan import plan
+from bluetooth_operator.plan.usage.connecting import connections
+from bluetooth_operator.plan.usage.devices_delaying_restart import devices_in_use
 from bluezclient import Address
 from draplugin import Allocation, ClaimRef, Toleration
 from uinputrelay import Axis, Observed, PeripheralState

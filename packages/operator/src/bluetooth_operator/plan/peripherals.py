@@ -42,8 +42,6 @@ from .controllers.blocking import awaits_restart
 from .controllers.connected_condition import connected_condition
 from .controllers.controller import Controller, controllers, is_reachable, last_connected_at
 from .controllers.descriptions import classes_of, input_kind_of, types_letters
-from .controllers.devices_delaying_restart import devices_in_use
-from .controllers.le_repairs import has_failed
 from .controllers.stability import stability
 from .controllers.unpairing import is_being_unpaired, obstacle_of_unpairing, unpair
 from .events import peripheral_events
@@ -54,6 +52,8 @@ from .radios.restart_pending_condition import waiting_reset, waiting_restart
 from .storage.bonds_removed_by_others import missing_bond_message
 from .storage.radio_readiness import is_starting, to_load
 from .storage.saving_to_secrets import saving_problem
+from .usage.devices_delaying_restart import devices_in_use
+from .usage.le_repairs import has_failed
 
 
 def peripherals(world: World) -> Iterator[Action]:

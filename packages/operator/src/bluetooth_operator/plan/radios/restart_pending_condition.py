@@ -15,9 +15,9 @@ from ...kinds.reasons import Reason
 from ...world import World, derived
 from ..controllers.blocking import awaits_restart
 from ..controllers.controller import controllers
-from ..controllers.devices_delaying_restart import devices_in_use, devices_in_use_on, waiting_for
 from ..keys.privacy import awaits_privacy
 from ..storage.radio_readiness import to_load
+from ..usage.devices_delaying_restart import devices_in_use, devices_in_use_on, waiting_for
 
 
 @derived

@@ -29,11 +29,11 @@ from ..actions import (
     SetPrivacy,
     Unpair,
 )
-from ..controllers.devices_delaying_restart import devices_in_use
 from ..keys.bond_states import BondState, bond_states
 from ..keys.identity_keys import identity_steps
 from ..keys.pairing_records import is_pairing, loaded_keys, local_keys, pairing_record_of
 from ..keys.privacy import awaits_privacy, desired, replaced_keys
+from ..usage.devices_delaying_restart import devices_in_use
 from .radio_readiness import to_load
 
 

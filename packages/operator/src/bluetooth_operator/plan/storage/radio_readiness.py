@@ -12,10 +12,10 @@ from ...kinds.bond_secret import StoredBond
 from ...kinds.ledger import digests
 from ...world import World, derived
 from ..actions import LoadBonds, SetPowered
-from ..controllers.devices_delaying_restart import devices_in_use
 from ..keys.bond_states import BondState, bond_states
 from ..keys.pairing_records import is_pairing
 from ..keys.privacy import awaits_privacy, privacy_problem
+from ..usage.devices_delaying_restart import devices_in_use
 from .bonds_removed_by_others import to_reload
 
 

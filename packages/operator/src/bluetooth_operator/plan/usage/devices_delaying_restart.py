@@ -13,7 +13,7 @@ from bluezclient import Address, classify
 
 from ...world import World, derived
 from ..claims.loans import is_used_by_pod
-from .controller import Controller, controllers
+from ..controllers.controller import Controller, controllers
 
 MAX_LISTED = 8  # devices in one message
 

@@ -15,11 +15,11 @@ from bluezclient import Address, Device, classify
 from ...world import World
 from ..actions import Call, Reconnect
 from ..claims.loans import is_used_by_pod
-from .controller import controllers
-from .missing_input_node import reconnect_at
-from .switching_off import is_paused
-from .trust import is_untrusted
-from .unpairing import is_being_unpaired
+from ..controllers.controller import controllers
+from ..controllers.missing_input_node import reconnect_at
+from ..controllers.switching_off import is_paused
+from ..controllers.trust import is_untrusted
+from ..controllers.unpairing import is_being_unpaired
 
 
 def connections(world: World) -> Iterator[Call | Reconnect]:

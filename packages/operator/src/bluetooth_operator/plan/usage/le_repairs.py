@@ -13,9 +13,9 @@ from collections.abc import Iterator
 from ...names import HID_OVER_GATT
 from ...world import World
 from ..actions import Disconnect, Reset
+from ..controllers.controller import Controller
 from ..keys.host_bonds import host_bonds
 from ..keys.pairing_records import is_pairing
-from .controller import Controller
 from .devices_delaying_restart import devices_in_use_on
 
 

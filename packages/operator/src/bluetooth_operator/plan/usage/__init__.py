@@ -1,0 +1,1 @@
+"""Decisions that depend on whether a pod uses a device: connecting it, and interrupting it."""

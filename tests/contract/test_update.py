@@ -8,16 +8,18 @@ from __future__ import annotations
 
 import asyncio
 import base64
+import json
 import os
 import shutil
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
+from string import digits
 
 import pytest
 from bluetooth_operator.bonds.encryption import Keyring
 from bluetooth_operator.names import FORMAT_ANNOTATION, KEY_LABEL
-from draplugin.kube import SECRETS, Object
+from draplugin.kube import PODS, SECRETS, Object
 
 from harness.bluetooth import inputs
 from harness.bluetooth.controllers import DualSense
@@ -37,7 +39,9 @@ from harness.scenario.steps import button_down, same_descriptors, turn_on
 from harness.scenario.system import DEPLOY, NAMESPACE
 from harness.scenario.waiting import until_objects
 
+from .test_players import deploy
 from .test_switched_on import exchanged, paired
+from .test_use_with_helm import pair
 
 pytestmark = [
     pytest.mark.cluster,
@@ -210,3 +214,67 @@ async def test_exchanged_players_outlast_a_rollback_and_an_update(
         for pad, number in ((red, 2), (blue, 1)):
             await turn_on(pad)
             await game.presses(pad, number)
+
+
+def device_numbers(product: Installation, pod: Object) -> dict[str, int]:
+    """Return the device number of each file in a running pod's /dev/input."""
+    (container,) = pod["status"]["containerStatuses"]
+    pid, *_ = (product.cgroup(container) / "cgroup.procs").read_text().split()
+    files = Path("/proc", pid, "root/dev/input").iterdir()
+    return {file.name: file.stat().st_rdev for file in files if file.is_char_device()}
+
+
+def owners(numbers: dict[str, int]) -> dict[str, str]:
+    """Return the phys of the input device that has each number now. A free number raises."""
+    folders = {
+        name: Path(f"/sys/dev/char/{os.major(number)}:{os.minor(number)}")
+        for name, number in numbers.items()
+    }
+    return {name: (folder / "device/phys").read_text() for name, folder in folders.items()}
+
+
+async def set_replicas(game, replicas: int, grace_seconds: int) -> None:
+    pod = {"terminationGracePeriodSeconds": grace_seconds}
+    patch = json.dumps({"spec": {"replicas": replicas, "template": {"spec": pod}}})
+    await game.kubectl("patch", "deployment/game", f"--patch={patch}")
+
+
+async def test_after_a_rollback_no_device_gets_the_numbers_of_a_vacant_player(
+    game, stage, programs_image, product, node_in_guest, earlier, updated
+):
+    """0.6.0 evicts such a pod. Its shell ignores SIGTERM, so it lives for its grace period."""
+    await asyncio.to_thread(install, node_in_guest, *updated)
+    red, new = [await stage.controller(name, DualSense, DUALSENSE) for name in ("red", "blue")]
+    await paired(stage, red)
+    await deploy(game, "game", programs_image, "python3 /start/sdl.py 3")
+    await set_replicas(game, 0, grace_seconds=1)
+    await stage.without_pods()
+    await game.plugin("use", "deployment/game", "--players=2", "--keep-room")
+    await set_replicas(game, 1, grace_seconds=1200)
+    try:
+        await game.has_one_pod("Running")
+        await game.prints("found 2 gamepads")
+        numbers = device_numbers(product, game.pod)
+        assert sorted(name.rstrip(digits) for name in numbers) == ["event", "event", "js", "js"]
+        before = owners(numbers)
+
+        replaced = [(app, pod) for app in (OPERATOR, RELAY) for pod in await product.pods(app)]
+        await asyncio.to_thread(install, node_in_guest, *earlier)
+        for app, pod in replaced:
+            await product.wait_until_replaced(app, pod)
+        await pair(new)
+        after = owners(numbers)
+        print(before, after, await game.kubectl("get", "pods"), sep="\n")
+        for name, phys in after.items():
+            assert phys == before[name] or phys.startswith(f"{PHYS_PREFIX}/placeholder/"), name
+        pod = await game.client.get(PODS, game.pod["metadata"]["name"], game.room)
+        assert device_numbers(product, pod) == numbers
+    finally:
+        await set_replicas(game, 0, grace_seconds=1)
+        await game.kubectl("delete", "pods", "--all", "--grace-period=1")
+
+    await stage.without_pods()
+    await new.sleep()
+    await turn_on(red)
+    await set_replicas(game, 1, grace_seconds=1)
+    await game.restarts_with(red, new)

@@ -129,12 +129,12 @@ def stopped_kodi(api):
     put_pad(api, **BLUE)
 
 
-@pytest.mark.parametrize("allowed", [{"block", "unpair"}, {"block", "unpair", "play"}], ids=str)
+@pytest.mark.parametrize("allowed", ["block,unpair", "block,unpair,play"])
 @pytest.mark.parametrize("action", ["block", "unpair"])
 async def test_a_question_names_the_stopped_program_that_needs_the_pad(
     closed, stopped_kodi, action, allowed
 ):
-    browser = await closed.open(allowed=frozenset(allowed))
+    browser = await closed.open(allowed=frozenset(allowed.split(",")))
     for pad, needs in ((FRIEND, ["kodi"]), (PAD, [])):
         page = await text_of(browser, f"/controllers/{pad}/{action}")
         assert re.findall(r"(\w+) cannot start without it", page) == needs

@@ -13,6 +13,7 @@ import os
 import shutil
 import subprocess
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 from string import digits
 
@@ -31,13 +32,14 @@ from harness.scenario.installation import (
     PRODUCT,
     RELAY,
     Installation,
+    container_statuses,
     install,
     uninstall,
 )
 from harness.scenario.scenario import DUALSENSE, KEYS, PHYS_PREFIX, Scenario
 from harness.scenario.steps import button_down, same_descriptors, turn_on
 from harness.scenario.system import DEPLOY, NAMESPACE
-from harness.scenario.waiting import until_objects
+from harness.scenario.waiting import until, until_objects
 
 from .test_players import deploy
 from .test_switched_on import exchanged, paired
@@ -239,6 +241,21 @@ async def set_replicas(game, replicas: int, grace_seconds: int) -> None:
     await game.kubectl("patch", "deployment/game", f"--patch={patch}")
 
 
+async def kill_pods(game, product: Installation) -> None:
+    """Kill the game's containers, because a second deletion does not shorten their grace period."""
+
+    async def kill() -> list[Object]:
+        pods = await game.client.list(PODS, game.room)
+        for pod in pods:
+            for container in container_statuses(pod):
+                # The container may not have started yet, or may have ended already.
+                with suppress(KeyError, StopIteration, OSError):
+                    (product.cgroup(container) / "cgroup.kill").write_text("1")
+        return pods
+
+    await until("no pod", kill, lambda pods: not pods, logs=game.logs)
+
+
 async def test_after_a_rollback_no_device_gets_the_numbers_of_a_vacant_player(
     game, stage, programs_image, product, node_in_guest, earlier, updated
 ):
@@ -255,7 +272,8 @@ async def test_after_a_rollback_no_device_gets_the_numbers_of_a_vacant_player(
         await game.has_one_pod("Running")
         await game.prints("found 2 gamepads")
         numbers = device_numbers(product, game.pod)
-        assert sorted(name.rstrip(digits) for name in numbers) == ["event", "event", "js", "js"]
+        # A DualSense has three event nodes, and a vacant player has one.
+        assert sorted(name.rstrip(digits) for name in numbers) == ["event"] * 4 + ["js"] * 2
         before = owners(numbers)
 
         replaced = [(app, pod) for app in (OPERATOR, RELAY) for pod in await product.pods(app)]
@@ -271,7 +289,7 @@ async def test_after_a_rollback_no_device_gets_the_numbers_of_a_vacant_player(
         assert device_numbers(product, pod) == numbers
     finally:
         await set_replicas(game, 0, grace_seconds=1)
-        await game.kubectl("delete", "pods", "--all", "--grace-period=1")
+        await kill_pods(game, product)
 
     await stage.without_pods()
     await new.sleep()

@@ -69,7 +69,7 @@ def test_a_file_affects_the_shards_that_can_show_its_faults(path, shard, reason)
 
 def test_a_file_of_the_page_affects_only_the_shards_that_run_the_page():
     affected = subjects.affected_shards("packages/web/src/bluetooth_web/__main__.py")
-    assert affected.keys() == {"family", "play", "web"}
+    assert affected.keys() == {"family", "guests", "play", "web"}
 
 
 def test_each_file_with_tests_of_the_tier_full_belongs_to_a_part_that_imports_it(files):

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass, field, fields
 from types import MappingProxyType
 from typing import Annotated, Any, NamedTuple
 
@@ -385,7 +385,7 @@ def _peripheral_members(peripheral: DesiredPeripheral) -> dict[str, object]:
         **_present(
             last_disconnection=peripheral.last_disconnection,
             rumble=peripheral.rumble,
-            lights=_present(**vars(peripheral.lights)),
+            lights=_present(**asdict(peripheral.lights)),
             idle_timeout=peripheral.idle_timeout,
             hidraw=peripheral.hidraw,
             cable=peripheral.cable,
@@ -399,7 +399,8 @@ def _peripheral_members(peripheral: DesiredPeripheral) -> dict[str, object]:
 
 def _node_state_members(state: NodeState) -> dict[str, object]:
     return {
-        **vars(state),
+        # msgspec stores no attribute for a member that is missing, so ``vars`` would omit it.
+        **{member.name: getattr(state, member.name) for member in fields(state)},
         "snapshot": state.snapshot.to_mapping(),
         "differences": list(state.differences),
     }

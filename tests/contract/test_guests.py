@@ -21,6 +21,7 @@ from harness.scenario.waiting import until
 from .test_family import RetroArch, drop_out, has_no_wish, pair_as_guest, switch_on
 from .test_play import pair_on_the_page
 from .test_players import deploy
+from .test_shared_radio import modelled
 from .test_switched_on import LIGHTS, is_player, shows
 from .test_use_with_helm import pair
 from .test_web_pod import page_with
@@ -227,3 +228,15 @@ async def test_a_friend_pairs_on_the_phone_and_is_player_2(
 
     pod = game.pod["metadata"]["name"]
     await until("an Event that names the pod", events, lambda it: pod in it, logs=game.logs)
+
+
+@pytest.mark.long("guests")
+async def test_an_xbox_controller_takes_the_vacant_player_of_a_dualsense(
+    red, stage, game, programs_image
+):
+    retroarch = await start(game, programs_image, red, "--players=2", "--keep-room")
+    xbox = await modelled(stage, "xbox-series")
+    await pair(xbox)
+    await has_reason(xbox, "Ready")
+    await retroarch.has_players((xbox, 2), (red, 1))
+    await xbox.unpair()

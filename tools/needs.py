@@ -47,7 +47,7 @@ PYTHON = (
 )
 MMDEBSTRAP = Need("mmdebstrap")
 QEMU = Need("qemu-system-x86_64", ("qemu-system-x86",))
-MACHINE = (QEMU, MMDEBSTRAP, Need("mke2fs", ("e2fsprogs",)))
+MACHINE = (QEMU, MMDEBSTRAP, Need("mke2fs", ("e2fsprogs",)), Need("cpio"))
 # To build the User-Mode Linux kernel, and to run it in a sandbox with a network.
 UML = (
     *(Need(name) for name in ("make", "bc", "bison", "flex", "slirp4netns")),

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import shutil
+import subprocess
 from dataclasses import replace
 from pathlib import Path
 from typing import IO
@@ -68,30 +70,17 @@ def test_a_module_is_loaded_once_and_after_its_dependencies() -> None:
     ]
 
 
-def test_an_archive_has_folders_files_and_a_trailer() -> None:
-    data = cpio.archive({"bin/sh": cpio.file(b"shell", 0o755)})
-    assert [name for name, _, _ in _entries(data)] == ["bin", "bin/sh", "TRAILER!!!"]
-    assert [mode for _, mode, _ in _entries(data)] == [0o040755, 0o100755, 0]
-    assert [content for _, _, content in _entries(data)] == [b"", b"shell", b""]
-    assert len(data) % 4 == 0
-
-
-def _entries(data: bytes) -> list[tuple[str, int, bytes]]:
-    """Return name, mode and content of each entry of a cpio archive."""
-    entries, start = [], 0
-    while start < len(data):
-        fields = [int(data[start + 6 + 8 * n : start + 14 + 8 * n], 16) for n in range(13)]
-        assert data[start : start + 6] == b"070701"
-        mode, content_size, name_size = fields[1], fields[6], fields[11]
-        name = data[start + 110 : start + 110 + name_size - 1].decode()
-        content = _aligned(start + 110 + name_size)
-        entries.append((name, mode, data[content : content + content_size]))
-        start = _aligned(content + content_size)
-    return entries
-
-
-def _aligned(number: int) -> int:
-    return (number + 3) // 4 * 4
+@pytest.mark.skipif(not shutil.which("cpio"), reason="cpio is missing: ./dev setup installs it")
+def test_an_archive_has_each_folder_before_its_files_and_belongs_to_root() -> None:
+    data = cpio.archive({"bin/sh": cpio.file(b"shell", 0o755), "order": cpio.file(b"")})
+    listing = subprocess.check_output(["cpio", "--list", "--verbose", "--quiet"], input=data)
+    rows = [line.split() for line in listing.decode().splitlines()]
+    assert data.startswith(b"070701")
+    assert [(row[0], row[2], row[4], row[-1]) for row in rows] == [
+        ("drwxr-xr-x", "root", "0", "bin"),
+        ("-rwxr-xr-x", "root", "5", "bin/sh"),
+        ("-rw-r--r--", "root", "0", "order"),
+    ]
 
 
 # -- failed and finished builds

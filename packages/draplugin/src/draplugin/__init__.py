@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from . import kube, parameters
     from .driver import cdi
     from .driver._environment import NodeEnvironment, wait_for_termination
+    from .driver._files import write_atomically
     from .driver._health import HealthHandler
     from .driver._metrics import PrometheusRecorder, Recorder
     from .driver._model import (
@@ -59,6 +60,7 @@ else:
     _NAMES = {
         "driver._undo": ("UndoLog",),
         "driver._environment": ("NodeEnvironment", "wait_for_termination"),
+        "driver._files": ("write_atomically",),
         "driver._health": ("HealthHandler",),
         "driver._metrics": ("PrometheusRecorder", "Recorder"),
         "driver._model": (
@@ -130,4 +132,5 @@ __all__ = [
     "parameters",
     "parameters_for",
     "wait_for_termination",
+    "write_atomically",
 ]

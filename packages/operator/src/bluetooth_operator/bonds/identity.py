@@ -15,6 +15,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from bluezclient import Address
+from draplugin import write_atomically
 from draplugin.kube import SECRETS, Api, ApiError, NotFound, Object
 
 from .. import names
@@ -141,8 +142,7 @@ def write_privacy(root: Path, privacy: Privacy, identities: Mapping[Address, byt
         (root / radio.colons / FILE).write_bytes(content)
     words = (privacy.mode, *(radio.colons for radio in sorted(privacy.radios)))
     for name, line in ((_MARKER, FORMAT), (PRIVACY, " ".join(words))):
-        (root / f"{name}.new").write_text(f"{line}\n")
-        (root / f"{name}.new").replace(root / name)
+        write_atomically(root / name, f"{line}\n".encode())
 
 
 def read_privacy(root: Path) -> Privacy:

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from bluezclient import Address
+from draplugin import write_atomically
 
 from ..kinds.formats import FORMAT, format_problem
 from ..kinds.ledger import BondKey, Ledger, PairingRecord, StoredPairing
@@ -37,9 +38,7 @@ class LedgerFile:
         """
         self.value = ledger
         if ledger != self._written:
-            temporary = self._path.with_suffix(".new")
-            temporary.write_text(json.dumps(_to_json(ledger)))
-            temporary.replace(self._path)
+            write_atomically(self._path, json.dumps(_to_json(ledger)).encode())
             self._written = ledger
 
     def _read(self) -> Ledger:

@@ -13,6 +13,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from bluezclient import Address
+from draplugin import write_atomically
 
 from ..kinds.formats import FORMAT, format_problem
 from ..kinds.ledger import BondKey
@@ -66,7 +67,6 @@ def _parse(content: bytes) -> frozenset[BondKey]:
 def _write(path: Path, found: frozenset[BondKey]) -> None:
     bonds = [[str(radio), str(device)] for radio, device in sorted(found)]
     try:
-        path.with_suffix(".new").write_text(json.dumps({"format": FORMAT, "bonds": bonds}))
-        path.with_suffix(".new").replace(path)
+        write_atomically(path, json.dumps({"format": FORMAT, "bonds": bonds}).encode())
     except OSError as error:
         _log.warning("%s cannot be written: %s", path, error.strerror)

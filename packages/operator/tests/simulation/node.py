@@ -115,6 +115,13 @@ def connect_models(patch: pytest.MonkeyPatch) -> None:
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC), str(path))
         return write_text(path, *args, **keywords)
 
+    def flush(descriptor: int) -> None:
+        process = PROCESS.get(None)
+        if process and process.node.bluetoothd.is_disk_full:
+            path = Path(f"/proc/self/fd/{descriptor}").readlink()
+            if path.is_relative_to(process.node.bluetoothd.root):
+                raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC), str(path))
+
     def statvfs(_: Path) -> SimpleNamespace:
         free = 0 if PROCESS.get().node.bluetoothd.is_disk_full else 4096
         return SimpleNamespace(f_flag=0, f_blocks=4096, f_bfree=free)
@@ -140,7 +147,7 @@ def connect_models(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(components, "Clock", lambda *_: Clock(time_of_day, now))
     patch.setattr(Path, "write_text", write)
     patch.setattr(os, "statvfs", statvfs)
-    patch.setattr(os, "fsync", lambda _: None)
+    patch.setattr(os, "fsync", flush)
 
 
 def _uniform_for_node(lowest: float, highest: float) -> float:

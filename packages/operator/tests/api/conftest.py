@@ -44,7 +44,10 @@ T = TypeVar("T")
 
 
 class FakeRelay:
-    """An engine that has one mirror for each desired peripheral, as if it had connected once."""
+    """An engine that has one mirror for each desired peripheral, as if it had connected once.
+
+    It accepts each guest, and has no free player for it.
+    """
 
     def __init__(self) -> None:
         self.desired = DesiredState()
@@ -63,7 +66,9 @@ class FakeRelay:
         mirror = NodeState(PAD_NODE, "/dev/input/event7", 13, 71, connected=True)
         keys = NodeState(KEYS_NODE, "/dev/input/event8", 13, 72, connected=True)
         states = tuple(
-            PeripheralState(it.address, (keys if it.address == KEYBOARD.colons else mirror,))
+            PeripheralState(
+                it.address, (keys if it.address == KEYBOARD.colons else mirror,), guest=it.guest
+            )
             for it in desired.peripherals
         )
         self._publish(Observed(states, desired_digest=desired.digest))

@@ -313,11 +313,12 @@ async def test_a_friends_pad_gets_into_the_game(home, system, game):
     await phone.press("Blue pad")
     await finish_pairing(system, phone, SECOND, "Friend")
     await phone.screen("offer", "Restart retroarch to use it")
+    await phone.sees("Further gamepads join without a restart")
     await phone.press("Restart retroarch")
     await phone.screen("restart", "What is not saved is lost")
     question = phone.page.url
     await phone.page.goto(f"{question}/result")
-    await phone.screen("not-taken", "retroarch did not get")
+    await phone.screen("not-taken", "It waits as a guest in retroarch")
     await phone.page.goto(question)
     await phone.press("Restart")
     await phone.sees("retroarch is restarting")

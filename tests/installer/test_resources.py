@@ -134,12 +134,12 @@ def test_settings_and_edits_with_kubectl_last_until_an_option_changes_them(node)
     assert (node.calls("docker"), node.is_prepared()) == ([], False)
     node.succeed(f"./install --with web --with prepare-node --set debugLogs=true {options}")
     expected = containers(node)
-    assert list(expected) == ["prepare-node", *names]
+    assert list(expected) == ["prepare-node", *names[:3], "wait-for-node", *names[3:]]
     assert {expected[name]["resources"]["limits"]["memory"] for name in names} == {"200Mi"}
     assert expected["operator"]["command"][-1] == "--verbose"
 
     edit("resources", "bluetooth-operator", "-c=operator", "--limits=memory=300Mi")
-    edit("resources", "uinputrelay", "--limits=cpu=1,memory=300Mi")
+    edit("resources", "uinputrelay", "-c=relay", "--limits=cpu=1,memory=300Mi")
     said = node.succeed(
         "./install --set resources.relay.limits.cpu= --set resources.relay.limits.memory="
     )
@@ -152,6 +152,6 @@ def test_settings_and_edits_with_kubectl_last_until_an_option_changes_them(node)
     # The script leaves no owner of a field that makes a plain apply stop at a conflict.
     node.succeed("kubectl apply --server-side --dry-run=server -f deploy/install.yaml")
 
-    edit("resources", "uinputrelay", "--limits=memory=300Mi")
+    edit("resources", "uinputrelay", "-c=relay", "--limits=memory=300Mi")
     edit("image", "uinputrelay", "relay=mine")
     assert "Nothing was changed" in node.fail("./install")

@@ -28,18 +28,31 @@ async def intruder(logs: Path, virtual_radios: object) -> AsyncIterator[Intruder
         yield made
 
 
-# With NoInputNoOutput the kernel accepts a Just Works pairing without asking the agent
-# (net/bluetooth/hci_event.c, hci_user_confirm_request_evt). This case also proves that the device
-# is able to pair.
-CAPABILITIES = {"KeyboardDisplay": False, "DisplayYesNo": False, "NoInputNoOutput": True}
+# The agent's capability, whether the radio is pairable, and whether the device gets a bond. A
+# window makes the radio pairable only while it pairs the chosen device. With NoInputNoOutput the
+# kernel then accepts a Just Works pairing without asking the agent (net/bluetooth/hci_event.c,
+# hci_user_confirm_request_evt). This case also proves that the device is able to pair.
+CASES = [
+    ("KeyboardDisplay", True, False),
+    ("DisplayYesNo", True, False),
+    ("NoInputNoOutput", True, True),
+    ("NoInputNoOutput", False, False),
+]
 
 
-@pytest.mark.parametrize(("capability", "bonded"), CAPABILITIES.items(), ids=CAPABILITIES)
+@pytest.mark.parametrize(("capability", "pairable", "bonded"), CASES)
 async def test_an_unwanted_device_can_pair_only_if_the_kernel_does_not_ask_the_agent(
-    client: Client, adapter: Adapter, intruder: Intruder, capability: str, bonded: bool
+    client: Client,
+    adapter: Adapter,
+    intruder: Intruder,
+    capability: str,
+    pairable: bool,
+    bonded: bool,
 ) -> None:
     address = Address(intruder.address)
     async with client.pairing_window(adapter, capability):
+        if pairable:
+            await client.set_pairable(adapter, True)
         assert await intruder.attack(adapter.address.colons, bonding=True) == bonded
         device = client.state.device(address)
         assert (device is not None and device.bonded) == bonded

@@ -11,7 +11,7 @@ from harness.stock.node import StockNode
 INSTALL = "Install it"
 PAIR = "Pair a controller"
 USE = "Use it in a pod"
-_INSTALL_SECONDS = 1800.0
+INSTALL_SECONDS = 1800.0
 _QUESTION_OR_BUILD = r"(?P<question>Import their pairings\?|Continue\?)|Building"
 _LINES = {"press": "button 304 pressed", "release": "button 304 released"}
 
@@ -25,7 +25,7 @@ def block(heading: str, language: str = "sh") -> str:
 
 def install(node: StockNode, commands: str = "", *, imports: bool = False) -> str:
     """Install, answer the two questions that have to precede the builds, and return the output."""
-    with node.terminal(commands or block(INSTALL), _INSTALL_SECONDS) as terminal:
+    with node.terminal(commands or block(INSTALL), INSTALL_SECONDS) as terminal:
         for answer in ("" if imports else "n", "y"):
             assert terminal.expect(_QUESTION_OR_BUILD)["question"], terminal.plain
             terminal.press(f"{answer}\n")
@@ -35,7 +35,7 @@ def install(node: StockNode, commands: str = "", *, imports: bool = False) -> st
 
 def update(node: StockNode) -> None:
     """Type the first command of the installation again. It has to build without a question."""
-    with node.terminal(block(INSTALL).splitlines()[0], _INSTALL_SECONDS) as terminal:
+    with node.terminal(block(INSTALL).splitlines()[0], INSTALL_SECONDS) as terminal:
         assert not terminal.expect(_QUESTION_OR_BUILD)["question"], terminal.plain
         assert terminal.finish() == 0, terminal.plain
 

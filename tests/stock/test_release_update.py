@@ -26,7 +26,8 @@ def bond_and_player(node):
 
 def install_and_press(node, commands):
     node.gamepad("sleep")
-    node.type(commands)
+    with node.terminal(commands, readme.INSTALL_SECONDS) as terminal:
+        assert terminal.finish() == 0, terminal.plain
     node.gamepad("wake")
     node.gamepad("wait_usable")
     readme.press(node)

@@ -139,19 +139,21 @@ def test_settings_and_edits_with_kubectl_last_until_an_option_changes_them(node)
     assert expected["operator"]["command"][-1] == "--verbose"
 
     edit("resources", "bluetooth-operator", "-c=operator", "--limits=memory=300Mi")
-    edit("resources", "uinputrelay", "-c=relay", "--limits=cpu=1,memory=300Mi")
+    edit("resources", "uinputrelay", "--limits=cpu=1,memory=300Mi")
     said = node.succeed(
         "./install --set resources.relay.limits.cpu= --set resources.relay.limits.memory="
     )
     assert re.findall(r"Keeping (\S+)", said) == ["resources.operator.limits.memory=300Mi"]
     expected["operator"]["resources"]["limits"] = {"memory": "300Mi"}
     expected["relay"]["resources"]["limits"] = {"memory": "64Mi"}
+    # Without -c, kubectl has edited the init container too. It has no setting, so the edit stays.
+    expected["wait-for-node"]["resources"] = {"limits": {"cpu": "1", "memory": "300Mi"}}
     assert containers(node) == expected
     saved = node.kubectl.get("configmap", "bluetooth-installer", SYSTEM)["data"]
     assert saved["resources.operator.limits.memory"] == "300Mi"
     # The script leaves no owner of a field that makes a plain apply stop at a conflict.
     node.succeed("kubectl apply --server-side --dry-run=server -f deploy/install.yaml")
 
-    edit("resources", "uinputrelay", "-c=relay", "--limits=memory=300Mi")
+    edit("resources", "uinputrelay", "--limits=memory=300Mi")
     edit("image", "uinputrelay", "relay=mine")
     assert "Nothing was changed" in node.fail("./install")

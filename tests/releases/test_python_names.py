@@ -10,16 +10,7 @@ from tools.images import earlier
 
 ROOT = Path(__file__).parents[2]
 # The breaks since the previous release. Each has an upgrade step in its package's changelog.d.
-INTENDED = {
-    "bluezclient readable: Public object points to a different kind of object",
-    "bluezclient restore: Public object points to a different kind of object",
-    "bluezclient richer_bond: Public object points to a different kind of object",
-    "bluezclient KernelAdapter: Public object was removed",
-    "bluezclient kernel_adapters: Public object was removed",
-    "draplugin CONSUMER: Public object was removed",
-    "draplugin POLL: Public object was removed",
-    "draplugin TIMEOUT: Public object was removed",
-}
+INTENDED: set[str] = set()
 
 
 @pytest.mark.ci  # It needs the history.

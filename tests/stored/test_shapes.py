@@ -16,9 +16,9 @@ def test_each_shape_that_the_code_writes_has_a_sample():
     assert not new, f'These have a new shape: {new}. Run "./dev nox -s stored-samples".'
 
 
-def test_the_samples_of_the_first_seven_releases_are_complete():
-    counts = [len(SAMPLES[f"0.{minor}.0"]) for minor in range(7)]
-    assert counts == [9, 15, 31, 45, 57, 58, 60]
+def test_the_samples_of_the_first_eight_releases_are_complete():
+    counts = [len(SAMPLES[f"0.{minor}.0"]) for minor in range(8)]
+    assert counts == [9, 15, 31, 45, 57, 58, 60, 62]
 
 
 def encrypted(data, **members):

@@ -970,7 +970,7 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
-        image: docker.io/library/bluetooth-operator:0.7.0
+        image: docker.io/library/bluetooth-operator:0.8.0
         livenessProbe:
           exec:
             command:
@@ -1037,7 +1037,7 @@ spec:
         - wait-for
         - /run/dbus/system_bus_socket
         - media-bus
-        image: docker.io/library/bluetooth-bluetoothd:0.7.0
+        image: docker.io/library/bluetooth-bluetoothd:0.8.0
         name: media-bus
         readinessProbe:
           exec:
@@ -1081,7 +1081,7 @@ spec:
         - wait-for
         - /var/lib/bluetooth/restored
         - start-bluetoothd
-        image: docker.io/library/bluetooth-bluetoothd:0.7.0
+        image: docker.io/library/bluetooth-bluetoothd:0.8.0
         livenessProbe:
           exec:
             command:
@@ -1238,7 +1238,7 @@ spec:
         - /dev/.udev/bluetooth.liken.sh
         - --linger
         - "25"
-        image: docker.io/library/uinputrelay:0.7.0
+        image: docker.io/library/uinputrelay:0.8.0
         livenessProbe:
           exec:
             command:

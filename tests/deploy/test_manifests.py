@@ -9,7 +9,6 @@ from pathlib import Path
 import bluetooth_operator
 import draplugin._cli
 import pytest
-import uinputrelay
 from bluetooth_operator import names
 from bluetooth_operator.claims import parameters
 from draplugin.parameters import combine
@@ -310,11 +309,9 @@ def test_the_old_operator_pod_ends_before_the_new_one_claims_the_radio() -> None
     assert strategy["rollingUpdate"]["maxSurge"] == 0
 
 
-def test_images_have_the_versions_of_the_packages() -> None:
+def test_all_images_have_the_version_of_the_operator() -> None:
     (content,) = manifests.documents(DEPLOY / "components" / "images" / "kustomization.yaml")
-    tags = {image["name"]: image["newTag"] for image in content["images"]}
-    assert tags["bluetooth-operator"] == bluetooth_operator.__version__
-    assert tags["uinputrelay"] == uinputrelay.__version__
+    assert {image["newTag"] for image in content["images"]} == {bluetooth_operator.__version__}
 
 
 @pytest.mark.parametrize("name", ["own-slices", "bond-secrets"])

@@ -7,8 +7,11 @@ import tomllib
 from pathlib import Path
 
 import pytest
+from kubectl_bluetooth.model.operator_release import OLDEST_OPERATOR
 from packaging.requirements import Requirement
 from packaging.version import Version
+
+from tools.compatibility.examples import previous_release
 
 PACKAGES = Path(__file__).parents[2] / "packages"
 FOLDERS = (
@@ -79,6 +82,10 @@ def test_a_requirement_allows_the_current_version_and_no_incompatible_one(
 def test_the_page_requires_the_exact_version_of_the_plugin_whose_private_modules_it_imports():
     requirement = dict(internal_dependencies("web"))["kubectl-bluetooth"]
     assert str(requirement.specifier) == f"=={version('kubectl-bluetooth')}"
+
+
+def test_the_plugin_supports_the_operator_of_the_previous_release():
+    assert Version(previous_release()).release[:2] >= OLDEST_OPERATOR
 
 
 def test_the_operator_depends_on_all_libraries() -> None:

@@ -1,5 +1,6 @@
 """A user of the newest release updates with `./install` and rolls back, while a pod plays."""
 
+import kubectl_bluetooth
 import pytest
 
 from harness.stock import readme
@@ -48,7 +49,7 @@ def test_the_pairing_and_the_pod_survive_an_update_and_a_rollback(stock, in_rele
     assert stock.kubectl("get", *RELAY, "-o", "jsonpath={..limits.memory}") == "96Mi"
     assert " succeeded" in stock.kubectl("logs", *OPERATOR, "-c", "operator")
     assert running_tag(stock).startswith(build.version())
-    assert build.version() in stock.type("sudo kubectl bluetooth version")
+    assert kubectl_bluetooth.__version__ in stock.type("sudo kubectl bluetooth version")
     stock.type("sudo kubectl bluetooth doctor")
     assert bond_and_player(stock) == before
 

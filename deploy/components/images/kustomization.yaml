@@ -6,10 +6,10 @@ kind: Component
 images:
   - name: bluetooth-operator
     newName: bluetooth-operator
-    newTag: 0.7.0
+    newTag: 0.8.0
   - name: bluetooth-bluetoothd
     newName: bluetooth-bluetoothd
-    newTag: 0.7.0
+    newTag: 0.8.0
   - name: uinputrelay
     newName: uinputrelay
-    newTag: 0.7.0
+    newTag: 0.8.0

@@ -4,4 +4,4 @@ Its commands pair, list, test and unpair devices, give them to workloads, back u
 keys, manage the logins of the web page, and diagnose problems.
 """
 
-__version__ = "0.7.0"
+__version__ = "0.8.0"

@@ -1,4 +1,4 @@
-"""The plugin says when the operator is older than the previous release."""
+"""The plugin says when the operator is older than the oldest one that it supports."""
 
 from dataclasses import replace
 
@@ -7,6 +7,7 @@ from kubectl_bluetooth.cluster.lists import Lists
 from kubectl_bluetooth.commands.doctor import page
 from kubectl_bluetooth.commands.use import remarks
 from kubectl_bluetooth.commands.use.goal import Goal
+from kubectl_bluetooth.model import operator_release
 from kubectl_bluetooth.model.kinds.pods import Pod
 from kubectl_bluetooth.model.operator_release import too_old
 from kubectl_bluetooth.model.programs import program_of
@@ -18,32 +19,35 @@ def operator(image, container="operator"):
     return Pod.parse({"spec": {"containers": [{"name": container, "image": image}]}})
 
 
+@pytest.fixture(autouse=True)
+def oldest_operator(monkeypatch):
+    monkeypatch.setattr(operator_release, "OLDEST_OPERATOR", (0, 6))
+
+
 @pytest.mark.parametrize(
-    ("tag", "plugin", "is_too_old"),
+    ("tag", "is_too_old"),
     [
-        ("0.5.0", "0.7.0", True),
-        ("0.5.3-1a2b3c4d5e-r20270101000000", "0.7.1", True),
-        ("0.4.0@sha256:1a2b", "0.7.0", True),
-        ("0.6.0-1a2b3c4d5e", "0.7.0", False),
-        ("0.7.0", "0.7.0", False),
-        ("0.10.0", "0.7.0", False),
-        ("0.6.0", "0.8.0", True),
-        ("0.9.0", "1.0.0", False),
-        ("0.9.0", "1.1.0", True),
-        ("latest", "0.7.0", False),
-        ("0.1", "0.7.0", False),
+        ("0.5.0", True),
+        ("0.5.3-1a2b3c4d5e-r20270101000000", True),
+        ("0.4.0@sha256:1a2b", True),
+        ("0.6.0-1a2b3c4d5e", False),
+        ("0.7.0", False),
+        ("0.10.0", False),
+        ("1.0.0", False),
+        ("latest", False),
+        ("0.1", False),
     ],
 )
-def test_only_a_tag_before_the_previous_release_is_too_old(tag, plugin, is_too_old):
+def test_only_a_tag_before_the_oldest_supported_release_is_too_old(tag, is_too_old):
     pod = operator(f"registry.example:5000/home/bluetooth-operator:{tag}")
-    assert bool(too_old([pod], plugin)) is is_too_old
+    assert bool(too_old([pod])) is is_too_old
 
 
 def test_several_operators_give_one_sentence_about_the_oldest():
     pods = [operator(f"bluetooth-operator:0.{minor}.0") for minor in (7, 4, 5)]
-    assert too_old(pods, "0.7.0") == (
-        "The operator's image has a tag of release 0.4, which is too old for this plugin (0.7.0),"
-        " so update the operator."
+    assert too_old(pods) == (
+        "The operator's image has a tag of release 0.4, but this plugin needs 0.6 or newer."
+        " Update the operator."
     )
 
 

@@ -3,4 +3,4 @@
 The modules of this package are not a public API. Use the command `bluetooth-web`.
 """
 
-__version__ = "0.7.0"
+__version__ = "0.8.0"

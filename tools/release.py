@@ -10,17 +10,23 @@ import re
 import shlex
 import subprocess
 import sys
+import tomllib
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 import yaml
 
 from tools import program
+from tools.images import earlier
 from tools.publishing.locations import Locations
 
 ROOT = Path(__file__).parents[1]
 # The names, registries and tags of the images, which all manifests use.
 IMAGES = ROOT / "deploy/components/images/kustomization.yaml"
+# The files besides the packages that are released with the operator's version, as patterns for git.
+PRODUCT = ("deploy", "charts", "install", ":!*.md", ":!deploy/installer/releases.txt")
+# A line that only states a version is not a change. This is a POSIX regular expression for git.
+VERSION_LINE = "^(__version__ = |version: |appVersion: | +newTag: | +image: .*/(bluetooth-|uinput))"
 
 Command = Sequence[str]
 
@@ -33,12 +39,53 @@ def git(*arguments: str) -> str:
 
 def versions() -> dict[str, str]:
     """Return the version of each package by the name of its folder."""
-    found = {}
-    for path in sorted(ROOT.glob("packages/*/src/*/__init__.py")):
-        match = re.search(r'^__version__ = "(.+)"$', path.read_text(), re.MULTILINE)
-        assert match, f"{path} has no __version__"
-        found[path.parents[2].name] = match[1]
-    return found
+    paths = sorted(ROOT.glob("packages/*/src/*/__init__.py"))
+    return {path.parents[2].name: _version_in(path.read_text()) for path in paths}
+
+
+def last_release(package: str) -> str:
+    """Return the newest tag of a package or, if it has none, the commit of the newest release."""
+    tags = git("tag", "--list", f"{package}-[0-9]*", "--sort=-version:refname").split()
+    return tags[0] if tags else earlier.newest_release()
+
+
+def released_version(package: str) -> str | None:
+    """Return the version in the last release of a package, or None if the package is new."""
+    revision = last_release(package)
+    for path in git("ls-tree", "-r", "--name-only", revision, f"packages/{package}/src").split():
+        if Path(path).match("src/*/__init__.py"):
+            return _version_in(git("show", f"{revision}:{path}"))
+    return None
+
+
+def _version_in(source: str) -> str:
+    match = re.search(r'^__version__ = "(.+)"$', source, re.MULTILINE)
+    assert match, "The __init__.py of a package has no __version__."
+    return match[1]
+
+
+def has_changed(package: str) -> bool:
+    """Return whether anything but the version differs from the last release of a package."""
+    revision = last_release(package)
+    if package != "operator":
+        return _package_differs(package, revision)
+    # The images contain code of every package.
+    return _files_differ(revision, *PRODUCT) or any(
+        _package_differs(name, revision) for name in versions()
+    )
+
+
+def _package_differs(package: str, revision: str) -> bool:
+    folder = f"packages/{package}"
+    if _files_differ(revision, f"{folder}/src", f"{folder}/hatch_build.py"):
+        return True
+    before = tomllib.loads(git("show", f"{revision}:{folder}/pyproject.toml"))
+    now = tomllib.loads((ROOT / folder / "pyproject.toml").read_text())
+    return bool(before["project"] != now["project"])
+
+
+def _files_differ(revision: str, *paths: str) -> bool:
+    return bool(git("diff", f"--ignore-matching-lines={VERSION_LINE}", revision, "--", *paths))
 
 
 def images() -> dict[str, str]:
@@ -51,11 +98,13 @@ def problems() -> Iterator[str]:
     """Yield a message for each problem that has to be fixed before a release."""
     if git("status", "--porcelain"):
         yield 'The working tree has changes. Commit them or remove them; "git status" lists them.'
-    tags = git("tag").split()
     for package, version in versions().items():
-        tag = f"{package}-{version}"
-        if tag in tags and git("diff", "--name-only", tag, "--", f"packages/{package}/src"):
-            yield f"packages/{package} has changed since {tag}. Increase its __version__."
+        released = released_version(package)
+        is_changed = has_changed(package)
+        if is_changed and version == released:
+            yield f"packages/{package} has changed since {released}. Increase its __version__."
+        if not is_changed and version != released:
+            yield f"packages/{package} has not changed. Set its __version__ back to {released}."
     operator = versions()["operator"]
     if not (ROOT / "tests/releases" / operator).is_dir():
         yield f'Version {operator} is not recorded. Run "./dev nox -s record-release".'
@@ -67,15 +116,17 @@ def problems() -> Iterator[str]:
 
 def commands() -> Iterator[Command]:
     """Yield the commands of a release in order. Each can be repeated after a failure."""
-    tags = git("tag").split()
-    new = {name: number for name, number in versions().items() if f"{name}-{number}" not in tags}
+    new = {name: number for name, number in versions().items() if number != released_version(name)}
     for package, version in new.items():
         yield "towncrier", "build", "--yes", "--version", version, "--dir", f"packages/{package}"
     if new:
         title = ", ".join(f"{package} {version}" for package, version in new.items())
         yield "git", "commit", "--all", "--message", f"Release {title}"
-    for package, version in new.items():
-        yield "git", "tag", f"{package}-{version}"
+    # An unchanged package that has never been published gets a tag too, because others require it.
+    tags = git("tag").split()
+    for package, version in versions().items():
+        if f"{package}-{version}" not in tags:
+            yield "git", "tag", f"{package}-{version}"
     yield "git", "push", "origin", "HEAD"
     # GitHub starts no workflow for a push of more than three tags.
     for package, version in versions().items():

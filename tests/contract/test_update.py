@@ -8,12 +8,10 @@ from __future__ import annotations
 
 import asyncio
 import base64
-import json
 import os
 import shutil
 import subprocess
 from collections.abc import Iterator
-from contextlib import suppress
 from pathlib import Path
 from string import digits
 
@@ -32,14 +30,13 @@ from harness.scenario.installation import (
     PRODUCT,
     RELAY,
     Installation,
-    container_statuses,
     install,
     uninstall,
 )
 from harness.scenario.scenario import DUALSENSE, KEYS, PHYS_PREFIX, Scenario
 from harness.scenario.steps import button_down, same_descriptors, turn_on
 from harness.scenario.system import DEPLOY, NAMESPACE
-from harness.scenario.waiting import until, until_objects
+from harness.scenario.waiting import until_objects
 
 from .test_players import deploy
 from .test_switched_on import exchanged, paired
@@ -51,8 +48,6 @@ pytestmark = [
     pytest.mark.asyncio(loop_scope="module"),
     pytest.mark.timeout(1200),
 ]
-# Seconds until the gamepads are switched on after an update. 0.6.0 frees a player after 30.
-SLOW_RETURN = 31
 
 
 def encrypting(node: Node, product: Path, folder: Path) -> Path:
@@ -212,7 +207,6 @@ async def test_exchanged_players_outlast_a_rollback_and_an_update(
         await asyncio.to_thread(install, node_in_guest, *manifests)
         for app, pod in replaced:
             await product.wait_until_replaced(app, pod)
-        await asyncio.sleep(SLOW_RETURN)
         for pad, number in ((red, 2), (blue, 1)):
             await turn_on(pad)
             await game.presses(pad, number)
@@ -235,64 +229,30 @@ def owners(numbers: dict[str, int]) -> dict[str, str]:
     return {name: (folder / "device/phys").read_text() for name, folder in folders.items()}
 
 
-async def set_replicas(game, replicas: int, grace_seconds: int) -> None:
-    pod = {"terminationGracePeriodSeconds": grace_seconds}
-    patch = json.dumps({"spec": {"replicas": replicas, "template": {"spec": pod}}})
-    await game.kubectl("patch", "deployment/game", f"--patch={patch}")
-
-
-async def kill_pods(game, product: Installation) -> None:
-    """Kill the game's containers, because a second deletion does not shorten their grace period."""
-
-    async def kill() -> list[Object]:
-        pods = await game.client.list(PODS, game.room)
-        for pod in pods:
-            for container in container_statuses(pod):
-                # The container may not have started yet, or may have ended already.
-                with suppress(KeyError, StopIteration, OSError):
-                    (product.cgroup(container) / "cgroup.kill").write_text("1")
-        return pods
-
-    await until("no pod", kill, lambda pods: not pods, logs=game.logs)
-
-
-async def test_after_a_rollback_no_device_gets_the_numbers_of_a_vacant_player(
+async def test_a_pod_keeps_its_vacant_player_in_a_rollback(
     game, stage, programs_image, product, node_in_guest, earlier, updated
 ):
-    """0.6.0 evicts such a pod. Its shell ignores SIGTERM, so it lives for its grace period."""
+    """A gamepad that is paired afterwards must not get the device numbers of the vacant player."""
     await asyncio.to_thread(install, node_in_guest, *updated)
     red, new = [await stage.controller(name, DualSense, DUALSENSE) for name in ("red", "blue")]
     await paired(stage, red)
     await deploy(game, "game", programs_image, "python3 /start/sdl.py 3")
-    await set_replicas(game, 0, grace_seconds=1)
-    await stage.without_pods()
+    await game.has_one_pod("Running")
     await game.plugin("use", "deployment/game", "--players=2", "--keep-room")
-    await set_replicas(game, 1, grace_seconds=1200)
-    try:
-        await game.has_one_pod("Running")
-        await game.prints("found 2 gamepads")
-        numbers = device_numbers(product, game.pod)
-        # A DualSense has three event nodes, and a vacant player has one.
-        assert sorted(name.rstrip(digits) for name in numbers) == ["event"] * 4 + ["js"] * 2
-        before = owners(numbers)
+    await game.has_one_pod("Running")
+    await game.prints("found 2 gamepads")
+    numbers = device_numbers(product, game.pod)
+    # A DualSense has three event nodes, and a vacant player has one.
+    assert sorted(name.rstrip(digits) for name in numbers) == ["event"] * 4 + ["js"] * 2
+    before = owners(numbers)
 
-        replaced = [(app, pod) for app in (OPERATOR, RELAY) for pod in await product.pods(app)]
-        await asyncio.to_thread(install, node_in_guest, *earlier)
-        for app, pod in replaced:
-            await product.wait_until_replaced(app, pod)
-        await pair(new)
-        after = owners(numbers)
-        print(before, after, await game.kubectl("get", "pods"), sep="\n")
-        for name, phys in after.items():
-            assert phys == before[name] or phys.startswith(f"{PHYS_PREFIX}/placeholder/"), name
-        pod = await game.client.get(PODS, game.pod["metadata"]["name"], game.room)
-        assert device_numbers(product, pod) == numbers
-    finally:
-        await set_replicas(game, 0, grace_seconds=1)
-        await kill_pods(game, product)
-
-    await stage.without_pods()
-    await new.sleep()
+    replaced = [(app, pod) for app in (OPERATOR, RELAY) for pod in await product.pods(app)]
+    await asyncio.to_thread(install, node_in_guest, *earlier)
+    for app, pod in replaced:
+        await product.wait_until_replaced(app, pod)
     await turn_on(red)
-    await set_replicas(game, 1, grace_seconds=1)
-    await game.restarts_with(red, new)
+    await pair(new)
+    assert owners(numbers) == before
+    pod = await game.client.get(PODS, game.pod["metadata"]["name"], game.room)
+    assert device_numbers(product, pod) == numbers
+    await game.presses(red, 1)

@@ -43,10 +43,11 @@ def test_the_pairing_and_the_pod_survive_an_update_and_a_rollback(stock, in_rele
     before = bond_and_player(stock)
 
     # The update has to keep such an edit.
-    stock.type(f"sudo kubectl set resources {' '.join(RELAY)} --limits=memory=96Mi")
+    stock.type(f"sudo kubectl set resources {' '.join(RELAY)} -c relay --limits=memory=96Mi")
     stock.type(f"sudo kubectl rollout status {' '.join(RELAY)}")
     install_and_press(stock, "sudo ./install --set debugLogs=true")
-    assert stock.kubectl("get", *RELAY, "-o", "jsonpath={..limits.memory}") == "96Mi"
+    limit = "jsonpath={.spec.template.spec.containers[0].resources.limits.memory}"
+    assert stock.kubectl("get", *RELAY, "-o", limit) == "96Mi"
     assert " succeeded" in stock.kubectl("logs", *OPERATOR, "-c", "operator")
     assert running_tag(stock).startswith(build.version())
     assert kubectl_bluetooth.__version__ in stock.type("sudo kubectl bluetooth version")

@@ -1118,6 +1118,8 @@ spec:
   matchConditions:
   - expression: params.?status.?operatorNamespace.orValue('') == oldObject.metadata.name
     name: is-the-namespace-of-the-operator
+  - expression: '!has(dyn(params.metadata).deletionTimestamp)'
+    name: is-not-deleted
   matchConstraints:
     matchPolicy: Equivalent
     namespaceSelector: {}
@@ -1136,8 +1138,7 @@ spec:
     apiVersion: bluetooth.liken.sh/v1alpha1
     kind: Peripheral
   validations:
-  - expression: has(dyn(params.metadata).deletionTimestamp) && size(params.?status.?claims.orValue([]))
-      == 0
+  - expression: "false"
     message: 'this namespace contains the keys of paired Bluetooth devices. To delete
       all pairings, follow "Delete everything" in docs/how-to/uninstall.md, which
       begins with: kubectl delete crd -l app.kubernetes.io/part-of=bluetooth.liken.sh'

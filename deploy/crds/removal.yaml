@@ -28,9 +28,13 @@ spec:
   matchConditions:
     - name: is-the-namespace-of-the-operator
       expression: params.?status.?operatorNamespace.orValue('') == oldObject.metadata.name
-  validations:
     # A deleted Peripheral stays for as long as no operator removes its finalizer.
-    - expression: has(dyn(params.metadata).deletionTimestamp) && size(params.?status.?claims.orValue([])) == 0
+    - name: is-not-deleted
+      expression: "!has(dyn(params.metadata).deletionTimestamp)"
+  validations:
+    # Kubernetes 1.34 checks the types of a validation only once, and would warn forever about `params` here,
+    # because the CRD is not served yet at that time.
+    - expression: "false"
       reason: Forbidden
       message: >-
         this namespace contains the keys of paired Bluetooth devices. To delete all pairings, follow "Delete

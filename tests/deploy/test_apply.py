@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 from pathlib import Path
 
@@ -9,6 +10,7 @@ import pytest
 import yaml
 
 from harness.cluster.controlplane import ControlPlane
+from harness.waiting import wait_until
 from tools import manifests, render_manifests
 from tools.manifests import CRDS, DEPLOY, INSTALL, INSTALL_LIKEN, SAMPLES
 
@@ -76,19 +78,58 @@ def test_an_overlay_can_replace_all_images(deployed: ControlPlane, tmp_path: Pat
     assert used == {f"registry.example/{name}:7" for name in names}
 
 
+POLICIES = "validatingadmissionpolicies"
+
+
+def type_warnings(kubectl, name: str) -> list[str]:
+    """Return the warnings of the controller manager, which checks the types of each policy once."""
+    checked = "--for=jsonpath={.status.observedGeneration}=1"
+    kubectl("wait", checked, "--timeout=60s", POLICIES, name, timeout=90)
+    result = kubectl.get(POLICIES, name)["status"].get("typeChecking", {})
+    return [warning["warning"] for warning in result.get("expressionWarnings", [])]
+
+
 def test_the_policies_compile_without_warnings(deployed: ControlPlane) -> None:
-    policies = deployed.kubectl.get("validatingadmissionpolicies")["items"]
-    assert len(policies) == 13
-    for policy in policies:
-        deployed.kubectl(
-            "wait",
-            "--for=jsonpath={.status.observedGeneration}=1",
-            "--timeout=60s",
-            f"validatingadmissionpolicy/{policy['metadata']['name']}",
-        )
-    for policy in deployed.kubectl.get("validatingadmissionpolicies")["items"]:
-        warnings = policy["status"].get("typeChecking", {}).get("expressionWarnings", [])
-        assert warnings == []
+    names = [policy["metadata"]["name"] for policy in deployed.kubectl.get(POLICIES)["items"]]
+    assert len(names) == 13
+    assert {name: type_warnings(deployed.kubectl, name) for name in names} == {
+        name: [] for name in names
+    }
+
+
+def parameter_warnings(kubectl, policy) -> list[str]:
+    """Return the warnings about each expression of a policy that reads its parameter.
+
+    Kubernetes checks neither conditions nor variables, so a copy has them as its validations. The
+    copy has no binding, and refuses nothing.
+    """
+    spec = policy["spec"]
+    parts = (*spec["matchConditions"], *spec.get("variables", ()), *spec["validations"])
+    expressions = [
+        part.get(key, "") for part in parts for key in ("expression", "messageExpression")
+    ]
+    validations = [{"expression": f"size([{it}]) == 1"} for it in expressions if "params" in it]
+    copy = {"metadata": {"name": "copy"}, "spec": spec | {"validations": validations}}
+    kubectl.apply(policy | copy)
+    try:
+        return type_warnings(kubectl, "copy")
+    finally:
+        kubectl("delete", POLICIES, "copy")
+
+
+WITH_PARAMETER = [it for it in manifests.documents(CRDS) if "paramKind" in it.get("spec", {})]
+
+
+@pytest.mark.parametrize("policy", WITH_PARAMETER, ids=lambda it: it["metadata"]["name"])
+def test_a_policy_reads_only_fields_that_its_parameter_has(deployed: ControlPlane, policy) -> None:
+    misspelt = json.loads(json.dumps(policy).replace("operatorNamespace", "operatorsNamespace"))
+    # The controller manager finds the schema of a new CRD only after a while.
+    wait_until(
+        lambda: "".join(parameter_warnings(deployed.kubectl, misspelt)),
+        "a warning about the misspelt field",
+        accept=lambda text: "undefined field 'operatorsNamespace'" in text,
+    )
+    assert parameter_warnings(deployed.kubectl, policy) == []
 
 
 def test_a_second_apply_without_server_side_reports_no_change(deployed: ControlPlane) -> None:

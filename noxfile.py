@@ -26,7 +26,6 @@ nox.options.error_on_external_run = True
 nox.options.stop_on_first_error = True
 
 PROJECT = nox.project.load_toml(ROOT / "pyproject.toml")
-PYTEST = PROJECT["tool"]["pytest"]["ini_options"]
 # The oldest and the newest that the packages support.
 PYTHONS = ("3.11", "3.15")
 # Dependency groups that are not in the shared environment.
@@ -50,7 +49,7 @@ PINNED = {**lock_file.for_uv(), "HATCH_BUILD_HOOK_ENABLE_CUSTOM": "true"}
 SHARED = ROOT / ".nox" / "shared"
 # pytest loads these plugins by name, so no code imports them.
 DEPTRY_IGNORES = "DEP002=pytest-asyncio|pytest-timeout"
-UNIT = "not lab and not api and not cluster and not vm and not oracles and not images and not long"
+UNIT = "not (lab or api or cluster or vm or oracles or images or release)"
 SLOWEST = ("--durations=20", "--durations-min=5")
 # Each worker imports all tests, so more workers than cores only add work.
 PARALLEL = (f"--numprocesses={min(os.cpu_count() or 1, 8)}", "--dist=worksteal")
@@ -219,10 +218,9 @@ def tests_oldest(session: nox.Session) -> None:
     _test_alone(session, venv, "draplugin", "api_values", "cel", "explain")
 
 
-def _run_marked(session: nox.Session, *markers: str, with_long: bool = False) -> None:
+def _run_marked(session: nox.Session, *markers: str) -> None:
     """Run the tests that have one of these markers. The harness builds what these tests need."""
-    any_marker = " or ".join(markers)
-    selection = ("-m", any_marker if with_long else f"({any_marker}) and not long")
+    selection = ("-m", f"({' or '.join(markers)}) and not release")
     files = [f"--files-with={marker}" for marker in markers]
     run(session, "pytest", "-v", *selection, *files, "--lab=require", *SLOWEST, *session.posargs)
 
@@ -235,33 +233,20 @@ def builds(session: nox.Session) -> None:
 
 @nox.session(name="builds-testing", venv_backend="none", tags=["builds"])
 def builds_testing(session: nox.Session) -> None:
-    """Run the builds with the guest from Debian testing, which the tiers full and long use."""
+    """Run the builds with the guest from Debian testing, which most shards use."""
     run(session, "python", "-m", "harness.builds", "--root=forky")
 
 
 @nox.session(venv_backend="none", default=False)
 def kubernetes(session: nox.Session) -> None:
-    """Download the newest Kubernetes, or else compile it. From then on `./dev test` uses it."""
+    """Download the newest Kubernetes, or else compile it."""
     run(session, "python", "-m", "harness.cluster", "build")
-
-
-@nox.session(venv_backend="none", default=False)
-def untested(session: nox.Session) -> None:
-    """Write to `-- FILE` what `./dev test` could not test with the Kubernetes that it used."""
-    run(session, "python", "-m", "harness.cluster.binaries.untested", *session.posargs)
 
 
 @nox.session(name="fastest-guest", venv_backend="none", default=False)
 def fastest_guest(session: nox.Session) -> None:
     """Write to `-- FILE` whether KVM, User-Mode Linux or only emulation can run a guest here."""
     run(session, "python", "-m", "harness.vm", "fastest", *session.posargs)
-
-
-@nox.session(venv_backend="none", tags=["units"])
-def repository(session: nox.Session) -> None:
-    """Run the unit tests outside of the packages: manual, manifests, tools, harness and demo."""
-    folders = " ".join(name for name in PYTEST["testpaths"] if name != "packages")
-    run(session, "pytest", "-m", UNIT, f"--override-ini=testpaths={folders}", *session.posargs)
 
 
 @nox.session(venv_backend="none", tags=["units"])
@@ -280,38 +265,13 @@ def docs(session: nox.Session) -> None:
 @nox.session(venv_backend="none", tags=["api"])
 def api(session: nox.Session) -> None:
     """Run the tests that need a Kubernetes control plane and no virtual machine."""
-    _run_marked(session, "api", "oracles")
-
-
-@nox.session(venv_backend="none", tags=["vm"])
-def e2e(session: nox.Session) -> None:
-    """Run the tests that need the virtual machine, except the long ones."""
-    _run_marked(session, "lab", "cluster", "vm")
-
-
-@nox.session(venv_backend="none", default=False)
-def lab(session: nox.Session) -> None:
-    """Run the tests that need the virtual machine and no Kubernetes, except the long ones."""
-    _run_marked(session, "lab", "vm")
-
-
-@nox.session(venv_backend="none", default=False)
-def cluster(session: nox.Session) -> None:
-    """Run the tests that need a Kubernetes node in the virtual machine, except the long ones."""
-    _run_marked(session, "cluster")
-
-
-@nox.session(venv_backend="none", default=False)
-def long(session: nox.Session) -> None:
-    """Run the tests marked `long`, or one shard of them: `-- --tier=restarts`."""
-    # Some shards select tests without this marker, so all files have to be collected.
-    run(session, "pytest", "-v", "-m", "long", "--lab=require", *SLOWEST, *session.posargs)
+    _run_marked(session, "api")
 
 
 @nox.session(name="update-test", venv_backend="none", default=False)
 def update_test(session: nox.Session) -> None:
     """Update the newest release and roll it back while a pod plays. `-- COMMIT` is only updated."""
-    tests = "tests/contract/test_update.py"
+    tests = "tests/contract/installations/test_update.py"
     if session.posargs:
         tests += "::test_a_pod_keeps_its_pad_in_an_update"
     test = ("pytest", "-v", "--lab=require", tests)
@@ -321,7 +281,7 @@ def update_test(session: nox.Session) -> None:
 @nox.session(venv_backend="none", default=False)
 def oracles(session: nox.Session) -> None:
     """Compare draplugin with Kubernetes' own code, which takes minutes to build the first time."""
-    _run_marked(session, "oracles", with_long=True)
+    run(session, "pytest", "-v", "--shard=oracles", *SLOWEST, *session.posargs)
 
 
 @nox.session(name="follow-kubernetes", venv_backend="none", default=False)
@@ -348,12 +308,6 @@ def sbom(session: nox.Session) -> None:
     """List the packages in each image as CycloneDX, in a file beside its archive."""
     session.install(*group("sbom"), env=PINNED)
     session.run("python", "-m", "tools.images.sbom")
-
-
-@nox.session(name="image-tests", venv_backend="none", default=False)
-def image_tests(session: nox.Session) -> None:
-    """Start the programs of the built images, check their content, and build each a second time."""
-    _run_marked(session, "images", with_long=True)
 
 
 # Names of this repository's packages, which are not on PyPI.
@@ -464,7 +418,7 @@ def picture(session: nox.Session) -> None:
     """Run `pair`, `use` and `kubectl logs` in the lab, and draw the output as docs/terminal.svg."""
     results = ROOT / ".nox" / "picture"
     shutil.rmtree(results, ignore_errors=True)
-    test = ("tests/contract/test_picture.py", "--lab=require", f"--lab-results={results}")
+    test = ("tests/contract/play/test_picture.py", "--lab=require", f"--lab-results={results}")
     run(session, "pytest", "-v", *test, *session.posargs)
     run(session, "python", "-m", "tools.picture", results / "transcript.json", "docs/terminal.svg")
 
@@ -490,7 +444,7 @@ def bench(session: nox.Session) -> None:
         lab = ("python", "-m", "harness.vm", "--root=forky", "run", "--timeout=3600")
         run(session, *lab, "--", *command, LAB_ACCEL="icount")
     run(session, "python", "packages/operator/benchmarks/memory.py")
-    run(session, "pytest", "-qs", "--lab=require", "tests/contract/test_memory.py")
+    run(session, "pytest", "-qs", "--lab=require", "tests/contract/pods/test_memory.py")
     run(session, "python", "packages/operator/benchmarks/fleet.py")
     run(session, "python", "-m", "tools.images", "--sizes")
     run(session, "python", "-m", "tools.images.probes")

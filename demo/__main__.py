@@ -33,7 +33,6 @@ from harness.cluster.plugin import prepare_guest
 from harness.cluster.processes import ComponentDiedError
 from harness.vm import guest_pytest, machines, results, root
 from tools import program
-from tools.dev.lab import NO_COMPILE
 
 ERRORS = (
     *builds.ERRORS,
@@ -85,7 +84,7 @@ def main() -> int:
 
 def play(options: argparse.Namespace, folder: Path) -> int:
     """Start the cluster and tell the story. The control plane starts while the machine boots."""
-    os.environ[NO_COMPILE] = "1"
+    os.environ[build.NO_COMPILE] = "1"
     builds.for_node()
     steps = StepPrinter(time.time())
     tree = root.build().tree

@@ -113,7 +113,7 @@ def _run_tests(demo: Demo) -> None:
     for arguments in _prompts():
         files = [name for word in arguments if Path(name := word.partition("::")[0]).exists()]
         if not files:
-            print("Name a file or folder that exists, such as tests/contract/test_smoke.py.")
+            print("Name a file or folder that exists, such as tests/contract/pods/test_smoke.py.")
             continue
         guest_pytest.compile_repository(demo.tree, files)
         # The guest caches the host's files, and would not see an edit.

@@ -2,10 +2,10 @@
 
 Importing all test files takes 20 seconds on a slow processor, in each part of `./dev test` and in
 each of its workers. So this plugin first reads the text of a file. For example, `--files-with=api
---tier=quick` imports only the files that contain both `mark.api` and `mark.quick`.
+--shard=quick` imports only the files that contain both `mark.api` and `mark.quick`.
 
 A test would be lost if it got such a marker from another file. Each run that collects such a test
-therefore fails, and the unit tests of the tier ci collect all files.
+therefore fails, and the shard host collects all files.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from pathlib import Path
 import pytest
 
 from harness import tiers
+from tools.dev.shards import QUICK
 
 _UNITS = "units"
 _MARKER = re.compile(r"\bmark\.(\w+)")
@@ -35,13 +36,13 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     )
 
 
-def is_needed(text: str, markers: Collection[str], selected_tiers: Collection[str]) -> bool:
-    """Return whether a file with this text can contain a test with one of the markers and tiers."""
+def is_needed(text: str, markers: Collection[str], *, only_quick: bool) -> bool:
+    """Return whether a file with this text can contain a test with one of the markers."""
     used = set(_MARKER.findall(text))
     if _UNITS in markers:
         on_all_tests = _MARKER.findall("".join(_MODULE_MARKERS.findall(text)))
         return tiers.NEEDS.isdisjoint(on_all_tests)
-    if set(selected_tiers) == {tiers.QUICK} and tiers.QUICK not in used:
+    if only_quick and QUICK not in used:
         return False
     return not used.isdisjoint(markers)
 
@@ -52,15 +53,14 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
     if not markers or not collection_path.match("test_*.py"):
         return None
     # False would override the other rules of pytest, such as --ignore.
-    return (
-        None if is_needed(collection_path.read_text(), markers, config.getoption("tier")) else True
-    )
+    only_quick = config.getoption("shard") == QUICK
+    return None if is_needed(collection_path.read_text(), markers, only_quick=only_quick) else True
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:
     """End the run if the part of `./dev test` that has to run this test would skip its file."""
     markers = frozenset(marker.name for marker in item.iter_markers())
-    if _is_missed(item.path, markers & (tiers.NEEDS | {tiers.QUICK})):
+    if _is_missed(item.path, markers & (tiers.NEEDS | {QUICK})):
         pytest.exit(
             f"./dev test would miss {item.nodeid}, because the text of its file does not show its"
             " markers. Write each marker as pytest.mark.NAME in that file.",
@@ -72,4 +72,4 @@ def pytest_itemcollected(item: pytest.Item) -> None:
 def _is_missed(file: Path, markers: frozenset[str]) -> bool:
     text = file.read_text()
     parts = markers & tiers.NEEDS or {_UNITS}
-    return not all(is_needed(text, [part], markers & {tiers.QUICK}) for part in parts)
+    return not all(is_needed(text, [part], only_quick=QUICK in markers) for part in parts)

@@ -1,58 +1,113 @@
-"""pytest plugin that puts each test into one tier, and selects tiers with `--tier`.
+"""pytest plugin that puts each test into a shard, and selects a shard with `--shard`.
 
-The tier follows from the markers of a test. docs/contributing/testing.md says what each tier is
-for.
+The folder of a test decides its shard, unless a marker moves the test. For example, a test in
+tests/contract/radio belongs to the shard `radio`, but with the marker `qemu` to `only-qemu`.
+tests/shards.toml lists the shards, and docs/contributing/testing.md describes their tiers.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
-from typing import Literal
+from collections.abc import Iterable, Mapping, Sequence
+from functools import cache
 
 import pytest
 
-from tools.dev.shards import QEMU, Shard
-from tools.dev.shards import shards as read_shards
+from tools.dev.shards import QEMU, QUICK, RELEASE, shards
 
-QUICK = "quick"
 CI = "ci"
-FULL = "full"
-# A test without any of these markers is a unit test.
-NEEDS = frozenset({"api", "cluster", "images", "lab", "oracles", "vm"})
-# The tests with these markers need no virtual machine and no images, so CI runs all of them.
-_ON_THE_HOST = frozenset({"api", "oracles"})
 # The argument of this marker says what the test needs that User-Mode Linux lacks.
 QEMU_MARKER = "qemu"
+GUEST_MARKERS = frozenset({"cluster", "lab", "vm"})
+# A test without any of these markers is a unit test.
+NEEDS = GUEST_MARKERS | {"api", "images", "oracles"}
+# The two shards that CI runs after `./dev test`.
+HOST = "host"
+MAIN_PATH = "main-path"
+ONLY_QEMU = "only-qemu"
+# These unit tests start many programs, which is too costly for `./dev test`.
+_COSTLY_UNITS = (
+    "harness",
+    "tests/images",
+    "tests/installer",
+    "tests/repository/test_installs.py",
+    "tests/repository/test_limits.py",
+    "tools",
+)
+# So are the operator's tests with this fixture, which simulate whole nodes.
+_SIMULATION = "models"
+
+# Each marker of a test -> its arguments.
+Markers = Mapping[str, Sequence[object]]
 
 
-def tier(markers: Mapping[str, Sequence[object]], shards: Mapping[str, Shard]) -> str:
-    """Return the tier of a test: `QUICK`, `CI`, `FULL` or the name of a shard.
+def home(test: str, markers: Markers) -> str:
+    """Return the shard to which the test with this ID belongs.
 
-    `markers` maps each marker of the test to its arguments. Raises ValueError if no command would
-    run the test.
+    Raises ValueError if no command would run the test.
     """
     if QEMU_MARKER in markers and len(markers[QEMU_MARKER]) != 1:
         raise ValueError("the marker qemu needs one argument: what User-Mode Linux lacks")
-    if "long" not in markers:
-        return _short_tier(markers)
-    match markers["long"]:
-        case [str(shard)] if shard in shards:
-            # Other shards run two at a time, which is too slow for a guest in QEMU.
-            if QEMU_MARKER in markers and shards[shard].uses != QEMU:
-                raise ValueError(f'the marker qemu needs a shard with uses = "{QEMU}"')
-            return shard
-    raise ValueError(f"the marker long needs one of these shards: {', '.join(shards)}")
-
-
-def _short_tier(markers: Collection[str]) -> str:
-    # The marker ci comes first, so that it can take one test out of a module that is quick.
+    if RELEASE in markers:
+        return _release_shard(markers)
+    if not GUEST_MARKERS.isdisjoint(markers):
+        return _guest_shard(test, markers)
     if CI in markers:
-        if not (NEEDS - _ON_THE_HOST).isdisjoint(markers):
-            raise ValueError("the tier ci has no virtual machine and no images")
-        return CI
-    if QUICK in markers or NEEDS.isdisjoint(markers):
+        return HOST
+    if QUICK in markers:
         return QUICK
-    return FULL if _ON_THE_HOST.isdisjoint(markers) else CI
+    if NEEDS.isdisjoint(markers):
+        return HOST if _is_in(test, _COSTLY_UNITS) else QUICK
+    return _by_folder(test, has_guest=False) or HOST
+
+
+def _release_shard(markers: Markers) -> str:
+    known = {name: shard for name, shard in shards().items() if shard.tier == RELEASE}
+    match markers[RELEASE]:
+        case [str(name)] if name in known:
+            # Other shards run side by side, which is too slow for a guest in QEMU.
+            if QEMU_MARKER in markers and known[name].uses != QEMU:
+                raise ValueError(f'the marker qemu needs a shard with uses = "{QEMU}"')
+            return name
+    raise ValueError(f"the marker release needs one of these shards: {', '.join(known)}")
+
+
+def _guest_shard(test: str, markers: Markers) -> str:
+    if QUICK in markers:
+        raise ValueError("./dev test boots no guest; the marker ci lets CI run this test")
+    if CI in markers:
+        return MAIN_PATH
+    if QEMU_MARKER in markers:
+        return ONLY_QEMU
+    if name := _by_folder(test, has_guest=True):
+        return name
+    raise ValueError("it needs a guest, and no shard with a guest lists its folder")
+
+
+def _by_folder(test: str, *, has_guest: bool) -> str:
+    """Return the shard with or without a guest that lists the test's folder, or ""."""
+    for name, shard in shards().items():
+        if shard.has_guest == has_guest and _is_in(test, shard.folders):
+            return name
+    return ""
+
+
+def _is_in(test: str, places: Iterable[str]) -> bool:
+    """Return whether one of these folders, files or test functions contains the test."""
+    function = test.partition("[")[0]
+    return any(
+        function == place or function.startswith((f"{place}/", f"{place}::")) for place in places
+    )
+
+
+def is_selected(test: str, markers: Markers, name: str) -> bool:
+    """Return whether the shard with this name runs the test, as its own or as a repetition."""
+    own = home(test, markers)
+    if own == name:
+        return True
+    # Only a test that uses Kubernetes can have another result on another release.
+    if RELEASE in markers or {"api", "cluster"}.isdisjoint(markers):
+        return False
+    return (name, own) == (HOST, QUICK) or _is_in(test, shards()[name].repeats)
 
 
 def first_is_quick(values: Iterable[object]) -> list[object]:
@@ -61,58 +116,47 @@ def first_is_quick(values: Iterable[object]) -> list[object]:
     return [first, *(pytest.param(value, marks=pytest.mark.ci) for value in others)]
 
 
-def require_release(
-    config: pytest.Config, part: Literal["kernel", "kubernetes"], running: str
-) -> None:
-    """Fail the test run if a selected shard needs another kernel or Kubernetes release.
-
-    `running` is the full version that runs, such as 5.10.0-32-amd64 or 1.34.1.
-    """
-    shards = read_shards()
-    for name in shards.keys() & config.getoption("tier", ()):
-        wanted = getattr(shards[name], part)
-        if wanted and not running.startswith(f"{wanted}."):
-            pytest.exit(
-                f"The shard {name} tests {part} {wanted}, but {running} is running."
-                f' Start it with "./dev test long {name}".',
-                pytest.ExitCode.TESTS_FAILED,
-            )
+def require_kernel(config: pytest.Config, running: str) -> None:
+    """Fail the test run if its shard needs another kernel than `running`, such as 5.10.0-32."""
+    name = config.getoption("shard", None)
+    wanted = shards()[name].kernel if name else ""
+    if wanted and not running.startswith(f"{wanted}."):
+        pytest.exit(
+            f"The shard {name} tests kernel {wanted}, but {running} is running."
+            f' Start it with "./dev test release {name}".',
+            pytest.ExitCode.TESTS_FAILED,
+        )
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Add the option `--tier`."""
-    parser.addoption(
-        "--tier",
-        action="append",
-        default=[],
-        help="run only the tests of this tier: quick, ci, full, or a shard of long; can be repeated",
-    )
+    """Add the option `--shard`."""
+    parser.addoption("--shard", choices=list(shards()), help="run only the tests of this shard")
 
 
 @pytest.hookimpl(tryfirst=True)  # before -k and -m deselect tests
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Deselect the tests of other tiers. A test without a tier ends every run that collects it."""
-    shards = read_shards()
-    selected = config.getoption("tier")
-    known = (QUICK, CI, FULL, *shards)
-    if unknown := set(selected).difference(known):
-        raise pytest.UsageError(f"unknown tier {min(unknown)}; accepted: {', '.join(known)}")
-    tiers = {item: _tier_of(item, shards) for item in items}
-    if selected:
-        config.hook.pytest_deselected(items=[item for item in items if tiers[item] not in selected])
-        items[:] = [item for item in items if tiers[item] in selected]
+    """Deselect the tests of other shards. A test without a shard ends each run that collects it."""
+    for item in items:
+        try:
+            home(item.nodeid, _markers(item))
+        except ValueError as error:
+            raise pytest.UsageError(f"{item.nodeid} belongs to no shard: {error}") from None
+    if name := config.getoption("shard"):
+        selected = {item for item in items if is_selected(item.nodeid, _markers(item), name)}
+        config.hook.pytest_deselected(items=[item for item in items if item not in selected])
+        items[:] = [item for item in items if item in selected]
 
 
-def are_all_quick(items: Iterable[pytest.Item]) -> bool:
-    """Return whether all of these tests belong to the tier quick."""
-    shards = read_shards()
-    return all(_tier_of(item, shards) == QUICK for item in items)
+def are_all_of_the_main_path(items: Iterable[pytest.Item]) -> bool:
+    """Return whether all of these tests belong to the shard main-path."""
+    return all(home(item.nodeid, _markers(item)) == MAIN_PATH for item in items)
 
 
-def _tier_of(item: pytest.Item, shards: Mapping[str, Shard]) -> str:
+@cache
+def _markers(item: pytest.Item) -> Markers:
     # pytest lists the marker of a function first. It overrides the same marker of its module.
     markers = {marker.name: marker.args for marker in reversed([*item.iter_markers()])}
-    try:
-        return tier(markers, shards)
-    except ValueError as error:
-        raise pytest.UsageError(f"{item.nodeid} belongs to no tier: {error}") from None
+    fixtures = getattr(item, "fixturenames", ())
+    if item.nodeid.startswith("packages/operator/") and _SIMULATION in fixtures:
+        return markers | ({CI: ()} if NEEDS.isdisjoint(markers) and QUICK not in markers else {})
+    return markers

@@ -2,7 +2,7 @@
 
 The transcript is a JSON object that maps each command to a list of moments. A moment is everything
 that the command had written to its terminal until then, including escape sequences.
-tests/contract/test_picture.py records it. The picture is a static SVG. It keeps what each moment
+tests/contract/play/test_picture.py records it. The picture is a static SVG. It keeps what each moment
 showed, so it has the list of devices that `kubectl bluetooth pair` erases after the choice.
 """
 

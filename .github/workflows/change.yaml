@@ -17,7 +17,7 @@ jobs:
     steps:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with:
-          # Some tests of the tier ci read earlier releases.
+          # Some tests of the shard host read earlier releases.
           fetch-depth: 0
           persist-credentials: false
       - run: sudo --preserve-env=CI .ci/run

@@ -1,4 +1,4 @@
-# The slower tiers. They also show when a new Debian package or kernel has broken something.
+# The tiers all and release. They also show when a new Debian package or kernel has broken something.
 name: Weekly
 on:
   schedule:
@@ -22,7 +22,7 @@ jobs:
           persist-credentials: false
       - id: list
         run: echo "names=$(./dev shards --json)" >>"$GITHUB_OUTPUT"
-  long:
+  tests:
     needs: shards
     runs-on: ubuntu-24.04
     # Each job starts with empty caches.
@@ -36,28 +36,23 @@ jobs:
     steps:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with:
-          # The shard update builds the last release.
+          # Some shards build the last release.
           fetch-depth: 0
           persist-credentials: false
-      - run: sudo --preserve-env=CI,TEST_SEED ./dev test long "$SHARD"
+      - run: sudo --preserve-env=CI,TEST_SEED ./dev test "${SHARD% *}" "${SHARD#* }"
         env:
+          # The tier and the name, such as "all radio".
           SHARD: ${{ matrix.shard }}
-  full:
+  unlocked:
     runs-on: ubuntu-24.04
-    # It takes two hours on a slow processor.
     timeout-minutes: 180
     permissions:
       contents: read
-    strategy:
-      fail-fast: false
-      matrix:
-        # Without the lock file it has the newest releases that the packages allow, as users have.
-        unlocked: ["", "1"]
     steps:
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with:
           fetch-depth: 0
           persist-credentials: false
-      - run: sudo --preserve-env=CI,TEST_SEED,UNLOCKED ./dev test full
-        env:
-          UNLOCKED: ${{ matrix.unlocked }}
+      # Without the lock file it has the newest releases that the packages allow, as users have.
+      - run: sudo --preserve-env=CI,TEST_SEED UNLOCKED=1 ./dev test all quick host
+      - run: sudo --preserve-env=CI,TEST_SEED UNLOCKED=1 ./dev test release wheels

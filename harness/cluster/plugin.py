@@ -11,11 +11,10 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
-from harness import tiers
 from harness.cluster.binaries import build, others, packaged, untested
 from harness.cluster.client import ApiClient
 from harness.cluster.kubectl import Kubectl
@@ -27,7 +26,6 @@ from harness.vm import IN_GUEST
 from harness.vm.disk import Disk
 from harness.vm.hooks import GuestPreparation
 from harness.waiting import wait_until
-from tools.dev.lab import NO_COMPILE
 from tools.images import build as product_images
 from tools.images import earlier
 from tools.progress import to_stderr
@@ -43,9 +41,6 @@ _TIMEOUTS = {"api": 300, "cluster": 600}
 # The default is the newest release.
 EARLIER_RELEASE = "EARLIER_RELEASE"
 EARLIER_FOLDER = Path("/run/k8s/earlier")
-_WITHOUT_TAINTS = {"DRADeviceTaints": False, "DRADeviceTaintRules": False}
-# From this minor release on, the API server does not start if their gate is switched off.
-_TAINTS_ARE_LOCKED = 38
 _ACCOUNT_TIMEOUT = 60.0
 _RUNNING = pytest.StashKey["ControlPlane"]()
 
@@ -82,15 +77,14 @@ def prepare_guest(
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Add the options that choose another cluster for the fixtures of this plugin."""
+    """Add the option that chooses another release of Kubernetes."""
     parser.addoption("--kubernetes", choices=others.RELEASES, help="use this release instead")
-    parser.addoption("--without-device-taints", action="store_true", help="switch their gate off")
 
 
 def pytest_configure() -> None:
-    """Let a plain `pytest` choose its Kubernetes as `./dev test` does."""
+    """Keep a plain `pytest` from compiling Kubernetes."""
     if _is_plain_pytest():
-        os.environ[NO_COMPILE] = "1"
+        os.environ[build.NO_COMPILE] = "1"
 
 
 def _is_plain_pytest() -> bool:
@@ -101,24 +95,7 @@ def _is_plain_pytest() -> bool:
 def binaries(config: pytest.Config) -> Path:
     """Return the folder with the Kubernetes of this test run; see `--kubernetes`."""
     release = config.getoption("kubernetes")
-    if config.getoption("without_device_taints"):
-        release = release_without_taints(release, build.pinned_version())
     return others.binaries(release) if release else build.binaries()
-
-
-def release_without_taints(wanted: str | None, pinned: str) -> str | None:
-    """Return the release for `--without-device-taints`, or None for the pinned one."""
-    if _minor(wanted or pinned) < _TAINTS_ARE_LOCKED:
-        return wanted
-    if wanted:
-        raise pytest.UsageError(f"Kubernetes {wanted} cannot run without device taints")
-    return "1.36"
-
-
-def chosen(config: pytest.Config) -> dict[str, Any]:
-    """Return the arguments of `controlplane.start` that the options of this test run ask for."""
-    gates = _WITHOUT_TAINTS if config.getoption("without_device_taints") else {}
-    return {"binaries": binaries(config), "feature_gates": gates}
 
 
 def pytest_collection_finish(session: pytest.Session) -> None:
@@ -128,8 +105,11 @@ def pytest_collection_finish(session: pytest.Session) -> None:
         return
     markers = {marker.name for item in session.items for marker in item.iter_markers()}
     if not markers.isdisjoint(_TIMEOUTS):
-        binaries(config)
-        if _is_plain_pytest() and not config.getoption("kubernetes") and (text := untested.text()):
+        folder = binaries(config)
+        if config.getoption("kubernetes"):
+            # The variable also reaches the tests that start a control plane of their own.
+            os.environ[build.FOLDER_VARIABLE] = str(folder)
+        elif _is_plain_pytest() and (text := untested.text()):
             config.add_cleanup(partial(to_stderr, text))
     if _is_plain_pytest():
         _compile_oracles(session.items)
@@ -193,9 +173,8 @@ def shared_control_plane(config: pytest.Config) -> ControlPlane:
     from harness.cluster import controlplane
 
     if _RUNNING not in config.stash:
-        config.stash[_RUNNING] = controlplane.start(**chosen(config))
+        config.stash[_RUNNING] = controlplane.start(binaries=binaries(config))
         config.add_cleanup(config.stash[_RUNNING].stop)
-        tiers.require_release(config, "kubernetes", _release(config))
     return config.stash[_RUNNING]
 
 
@@ -221,7 +200,7 @@ def reused_control_plane(pytestconfig: pytest.Config) -> Iterator[ReusedControlP
     from harness.cluster import controlplane
     from harness.cluster.reuse import ReusedControlPlane
 
-    reused = ReusedControlPlane(lambda: controlplane.start(**chosen(pytestconfig)))
+    reused = ReusedControlPlane(lambda: controlplane.start(binaries=binaries(pytestconfig)))
     yield reused
     reused.stop()
 

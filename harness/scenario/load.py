@@ -1,6 +1,6 @@
 """The load for which the memory limits of the pods are set: 16 controllers and 3,000 advertisers.
 
-tests/contract/test_memory.py creates this load in the virtual machine, and the operator's benchmark
+tests/contract/pods/test_memory.py creates this load in the virtual machine, and the operator's benchmark
 memory.py creates it with fakes. `add_nodes` adds the load of a large cluster.
 """
 

@@ -1,7 +1,7 @@
 """Choose how a guest runs: in QEMU with KVM, in QEMU with TCG, or under User-Mode Linux.
 
 TCG is QEMU's emulation. The environment variable LAB_ACCEL makes the choice. Without it, or with
-the value "qemu", the guest runs in QEMU, with KVM if that works. `./dev test full` and `long` set
+the value "qemu", the guest runs in QEMU, with KVM if that works. `./dev test all` and `release` set
 it to what `fastest.py` finds.
 
 The existence of /dev/kvm is not enough: in a nested virtual machine KVM may fail to open, hang, or

@@ -20,7 +20,7 @@ class Choice:
 def choose() -> Choice:
     """Return KVM if it works, otherwise User-Mode Linux if that works, otherwise QEMU's emulation.
 
-    The trial uses the guest of the slower tiers, which ask this question.
+    The trial uses the guest of the shards, which ask this question.
     Raises root.BuildError if the root file system, which they all need, cannot be built.
     """
     root.build(TESTING)

@@ -55,13 +55,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption(
         "--lab-root",
         choices=sorted(RECIPES),
-        help=f"root file system of the guest; the default is {STABLE} if all its tests belong to the tier quick, and otherwise {TESTING}",
-    )
-    group.addoption(
-        "--qemu-tests",
-        choices=["with", "without", "only"],
-        default="with",
-        help="whether to run the tests with the marker qemu, which User-Mode Linux cannot run",
+        help=f"root file system of the guest; the default is {STABLE} if all its tests belong to the shard main-path, and otherwise {TESTING}",
     )
     group.addoption("--lab-results", type=Path, help="folder for the guest's logs and results")
 
@@ -77,7 +71,6 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 
     The timeouts apply in the guest, so the host runs these tests without a timeout.
     """
-    _select_by_qemu_marker(config, items)
     guests = [item for item in items if _is_for_guest(item)]
     if IN_GUEST:
         for item in guests:
@@ -88,16 +81,6 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         item.add_marker(pytest.mark.timeout(0), append=False)
     items[:] = [item for item in items if not _is_for_guest(item)] + guests
     config.stash[_SESSION] = HostSession(config, guests)
-
-
-def _select_by_qemu_marker(config: pytest.Config, items: list[pytest.Item]) -> None:
-    selection = config.getoption("qemu_tests")
-    if selection == "with":
-        return
-    marked = [item for item in items if item.get_closest_marker(tiers.QEMU_MARKER)]
-    others = [item for item in items if not item.get_closest_marker(tiers.QEMU_MARKER)]
-    config.hook.pytest_deselected(items=others if selection == "only" else marked)
-    items[:] = marked if selection == "only" else others
 
 
 @pytest.hookimpl(trylast=True)
@@ -252,7 +235,7 @@ class HostSession:
         disks = tuple(disk for preparation in prepared for disk in preparation.disks)
         options = Options(root=name, shares=shares, disks=disks, results=folder)
         self.machine = machines.start(options)
-        tiers.require_release(self._config, "kernel", self.machine.kernel)
+        tiers.require_kernel(self._config, self.machine.kernel)
         self._begin(self.machine, prepared)
 
     def _begin(self, machine: machines.Machine, prepared: Sequence[GuestPreparation]) -> None:
@@ -323,11 +306,11 @@ class HostSession:
 
 
 def _default_root(items: Sequence[pytest.Item]) -> str:
-    """Return the root file system in which `./dev` runs the tier of these tests.
+    """Return the root file system in which `./dev` runs the shard of these tests.
 
     So a single test that is run by its name gets the guest in which it has failed.
     """
-    return STABLE if tiers.are_all_quick(items) else TESTING
+    return STABLE if tiers.are_all_of_the_main_path(items) else TESTING
 
 
 def _restore_tuples(data: dict[str, Any]) -> dict[str, Any]:

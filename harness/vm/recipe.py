@@ -13,7 +13,7 @@ HERE = Path(__file__).parent
 # The guest of `./dev demo` and `./dev test`. Debian 13 gets only corrections, so these commands
 # also work on a later day.
 STABLE = "trixie"
-# The guest of the slower tiers. It has the newest kernel and containerd 2, and shows the developers
+# The guest of most shards. It has the newest kernel and containerd 2, and shows the developers
 # when a change in Debian breaks something.
 TESTING = "forky"
 

@@ -12,6 +12,8 @@ the results folder and the persistent disks can be written.
 from __future__ import annotations
 
 import contextlib
+import errno
+import itertools
 import os
 import signal
 import socket
@@ -127,19 +129,20 @@ def _running(
 
 @contextlib.contextmanager
 def _free_processor() -> Iterator[int]:
-    """Yield a processor that no other guest uses, or the first one if all are in use."""
-    processors = sorted(os.sched_getaffinity(0))
-    for processor in processors:
-        # Reserve the processor with an abstract socket name. Only one socket can bind such a name,
-        # and the name is free again when its process ends.
+    """Yield a processor that the fewest other guests use."""
+    processors = itertools.cycle(sorted(os.sched_getaffinity(0)))
+    for place, processor in enumerate(processors):
+        # Reserve a place with an abstract socket name. Only one socket can bind such a name, and
+        # the name is free again when its process ends.
         with socket.socket(socket.AF_UNIX) as reservation:
             try:
-                reservation.bind(f"\0{_RESERVATION}-{processor}")
-            except OSError:
+                reservation.bind(f"\0{_RESERVATION}-{place}")
+            except OSError as error:
+                if error.errno != errno.EADDRINUSE:
+                    raise
                 continue
             yield processor
             return
-    yield processors[0]
 
 
 def _network_command(boot: Boot) -> list[str]:

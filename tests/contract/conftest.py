@@ -1,7 +1,7 @@
 """Fixtures of the contract tests: the installed product, a gamepad and a remote.
 
-The installation lives as long as the module. Each test names the state that it starts from with the
-fixtures at the end, so it can run alone and in any order.
+The modules share one installation, and each gets its own radio, controllers and namespace. Each test
+names the state that it starts from with the fixtures at the end, so it can run alone and in any order.
 """
 
 from __future__ import annotations
@@ -22,15 +22,16 @@ from harness.bluetooth.old_radios import Generation
 from harness.bluetooth.radio import VirtualRadios
 from harness.cluster.node.runner import Node
 from harness.cluster.plugin import new_namespace
-from harness.scenario.installation import Installation, install, uninstall
+from harness.scenario.installation import Installation, wait_until_rolled_out
 from harness.scenario.plugin import Plugin
 from harness.scenario.scenario import DUALSENSE, REMOTE, Scenario
+from harness.scenario.shared_installation import SharedInstallation
 from harness.scenario.stage import Stage
 from harness.scenario.steps import wait_for_devices
 from harness.scenario.waiting import until
 from harness.vm.machines import RESULTS
 
-from .test_use_with_helm import Game
+from .play.test_use_with_helm import Game
 
 
 @pytest.fixture(scope="module")
@@ -39,20 +40,40 @@ def generation() -> Generation | None:
     return None
 
 
+@pytest.fixture(scope="session")
+def shared(node_in_guest: Node) -> Iterator[SharedInstallation]:
+    """The installation that one module passes on to the next."""
+    installation = SharedInstallation(node_in_guest)
+    yield installation
+    installation.remove()
+
+
 @pytest.fixture(scope="module")
-def dongle(generation: Generation | None) -> Iterator[Dongle]:
+def dongle(
+    generation: Generation | None, shared: SharedInstallation, request: pytest.FixtureRequest
+) -> Iterator[Dongle]:
     """The node's only radio, which a test can unplug."""
     forkserver.start()
     with VirtualRadios(Path(RESULTS), count=0), Dongle(generation=generation) as dongle:
         yield dongle
+    # The tests of other folders run their own bluetoothd and operator.
+    if all(item.path.is_relative_to(Path(__file__).parent) for item in request.session.items):
+        shared.keep_if_clean()
+    else:
+        shared.remove()
 
 
 @pytest.fixture(scope="module")
-def installed(node_in_guest: Node, dongle: Dongle) -> Iterator[None]:
+def nothing_installed(shared: SharedInstallation, dongle: Dongle) -> None:
+    """The module installs the product itself. What it installs is removed at its end."""
+    shared.remove()
+
+
+@pytest.fixture(scope="module")
+def installed(shared: SharedInstallation, node_in_guest: Node, dongle: Dongle) -> None:
     """The product is installed as deploy/README.md says."""
-    install(node_in_guest)
-    yield
-    uninstall(node_in_guest)
+    shared.apply()
+    wait_until_rolled_out(node_in_guest)
 
 
 @pytest.fixture(scope="module")

@@ -17,7 +17,7 @@ import pytest
 from harness.cluster import controlplane
 from harness.cluster.client import DRY_RUN, ApiClient, Object
 from harness.cluster.controlplane import ControlPlane
-from harness.cluster.plugin import chosen
+from harness.cluster.plugin import binaries
 from tools import manifests
 from tools.manifests import CRDS, INSTALL, INSTALL_LIKEN
 
@@ -33,7 +33,7 @@ ACCOUNT = "system:serviceaccount:bluetooth-system:bluetooth-operator"
 def control_plane(pytestconfig: pytest.Config) -> Iterator[ControlPlane]:
     """A control plane that serves all versions of resource.k8s.io."""
     older = {f"resource.k8s.io/{version}": True for version in VERSIONS[1:]}
-    with controlplane.start(**chosen(pytestconfig), runtime_config=older) as running:
+    with controlplane.start(binaries=binaries(pytestconfig), runtime_config=older) as running:
         yield running
 
 

@@ -162,9 +162,9 @@ def compare(api, count):
 
 
 def test_a_few_households(api):
-    compare(api, 4)
+    compare(api, 10)
 
 
-@pytest.mark.long("households")
+@pytest.mark.release("large-numbers")
 def test_many_households(api):
     compare(api, 60)

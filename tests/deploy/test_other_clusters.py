@@ -11,7 +11,7 @@ import pytest
 from harness.cluster import components, controlplane
 from harness.cluster.controlplane import ControlPlane
 from harness.cluster.kubectl import Kubectl
-from harness.cluster.plugin import chosen
+from harness.cluster.plugin import binaries
 from harness.waiting import wait_until
 from tools.manifests import CRDS, DEPLOY
 
@@ -39,7 +39,7 @@ def cluster(
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(components, "api_server", without_rbac)
-        running = controlplane.start(**chosen(pytestconfig))
+        running = controlplane.start(binaries=binaries(pytestconfig))
     with running:
         running.kubectl(*APPLY, "-f", str(CRDS), timeout=120)
         running.kubectl(*APPLY, "-k", str(folder), timeout=120)

@@ -12,7 +12,7 @@ import pytest
 from harness.cluster import controlplane, standin
 from harness.cluster.client import ApiClient
 from harness.cluster.kubectl import Kubectl
-from harness.cluster.plugin import chosen, new_namespace
+from harness.cluster.plugin import binaries, new_namespace
 from harness.cluster.scheduling import NODES
 from harness.waiting import wait_until
 from tools.manifests import CRDS
@@ -301,7 +301,7 @@ def test_a_quota_counts_what_the_stop_frees(den, limit):  # noqa: F811
 
 def test_switch_goes_on_after_an_outage_of_the_api_server(pytestconfig, kubectl, tmp_path):
     """The API server stops after Kodi was scaled to zero, and before its pod has ended."""
-    with controlplane.start(**chosen(pytestconfig)) as plane:
+    with controlplane.start(binaries=binaries(pytestconfig)) as plane:
         plane.kubectl(*APPLY, "-f", str(CRDS), timeout=120)
         plane.kubectl("wait", "--for=condition=Established", "crd", "--all")
         client = ApiClient(plane.kubeconfig)

@@ -1,7 +1,7 @@
 """For each mishap doctor names the cause, and following its advice gives the game its controller.
 
 The API server, the controllers and the scheduler are real. The test stands in for the operator and
-the kubelets; tests/contract/test_conversion.py has the cases that need a container runtime.
+the kubelets; tests/contract/play/test_conversion.py has the cases that need a container runtime.
 """
 
 import json
@@ -571,13 +571,6 @@ def test_doctor_names_the_cause_and_its_advice_repairs_it(den, mishap):
         "ok",
         rf"It has .*{HAND.upper().replace('-', ':')}\)[.,](?! The claim is in its container vpn)",
     )
-
-
-def test_the_option_without_device_taints_reaches_this_cluster(den, pytestconfig):
-    """Otherwise the shard mishaps-without-taints would only repeat the run with taints."""
-    if not pytestconfig.getoption("without_device_taints"):
-        pytest.skip("this run does not have the option --without-device-taints")
-    assert not den.has_taints()
 
 
 # -- the other commands

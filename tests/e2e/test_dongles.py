@@ -21,7 +21,7 @@ from harness.scenario.waiting import until
 
 from .test_two_nodes import adapter_of
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long("nodes"), pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.cluster, pytest.mark.timeout(1200)]
 
 
 @pytest.fixture

@@ -19,7 +19,7 @@ from harness.bluetooth.controllers import DualSense, SlowPad
 from harness.scenario.scenario import DUALSENSE, Scenario, condition
 from harness.scenario.system import SystemUnderTest
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long("nodes"), pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.cluster, pytest.mark.timeout(1800)]
 
 ROUNDS = 5
 SECONDS = 12.0  # how long a pairing or an unpairing takes in the guest

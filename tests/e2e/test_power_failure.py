@@ -13,7 +13,7 @@ from harness.scenario.system import install
 from harness.vm import machines, root
 from harness.vm.disk import Disk
 
-pytestmark = [pytest.mark.vm, pytest.mark.long("nodes"), pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.vm, pytest.mark.timeout(1800)]
 
 
 def test_a_gamepad_reconnects_after_a_power_failure(

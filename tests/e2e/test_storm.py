@@ -28,7 +28,7 @@ from harness.scenario.scenario import DOMAIN, ControllerModel, Scenario, conditi
 from harness.scenario.waiting import until
 from harness.seeds import seed
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long("switched-on"), pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.cluster, pytest.mark.timeout(1800)]
 
 STEPS = 120
 STEPS_WITH_GUESTS = 60

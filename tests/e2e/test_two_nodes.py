@@ -19,7 +19,7 @@ from harness.scenario.scenario import DUALSENSE, Scenario, condition
 from harness.scenario.system import NAMESPACE, SystemUnderTest
 from harness.scenario.waiting import until
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long("nodes"), pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.cluster, pytest.mark.timeout(1200)]
 
 QUIET_SECONDS = 10.0
 

@@ -14,7 +14,7 @@ from harness.bluetooth.controllers.models import MODELS
 from harness.scenario.relay import running_relay
 from harness.scenario.waiting import until
 
-pytestmark = [pytest.mark.lab, pytest.mark.long("drivers"), pytest.mark.timeout(240)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(240)]
 BUS_VIRTUAL = 6
 # How each program orders the codes of buttons, as ranges. SDL: src/joystick/linux/SDL_sysjoystick.c.
 # RetroArch: input/drivers_joypad/udev_joypad.c. joydev: drivers/input/joydev.c.

@@ -6,7 +6,7 @@ import pytest
 
 from harness import fresh
 
-pytestmark = [pytest.mark.long("debian"), pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.release("debian"), pytest.mark.timeout(3600)]
 
 
 def run(system, typed, user=0, *, status=0):
@@ -23,16 +23,16 @@ def run(system, typed, user=0, *, status=0):
     return done.stdout.splitlines()[-1]
 
 
-def test_root_sets_up_debian_13_and_the_unit_tests_pass():
+def test_root_sets_up_debian_13_and_the_quick_tests_pass():
     with fresh.system("trixie") as system:
         assert run(system, "./dev setup") == "dev: all tools are installed"
-        run(system, "./dev test units")
-        run(system, "./dev setup arm64 web stock-node")
+        run(system, "./dev test")
+        run(system, "./dev setup arm64 browser stock-node")
 
 
-def test_a_user_of_debian_testing_follows_the_messages_and_the_unit_tests_pass():
+def test_a_user_of_debian_testing_follows_the_messages_and_the_quick_tests_pass():
     with fresh.system("testing", owner=fresh.USER) as system:
-        command = run(system, "./dev test", fresh.USER, status=1).rpartition(": ")[2]
+        command = run(system, "./dev test all", fresh.USER, status=1).rpartition(": ")[2]
         remedy = run(system, command, fresh.USER, status=1).rpartition("run: ")[2]
         run(system, f"{remedy.replace('sudo ', '')} --yes")
         run(system, command, fresh.USER)

@@ -53,7 +53,7 @@ asyncio.run(call())
 
 
 @pytest.mark.parametrize(
-    "architecture", [buildah.NATIVE, pytest.param("arm64", marks=pytest.mark.long("arm64"))]
+    "architecture", [buildah.NATIVE, pytest.param("arm64", marks=pytest.mark.release("arm64"))]
 )
 def test_each_compiled_module_loads_and_gives_the_right_results(architecture):
     with container.create("bluetooth-operator", architecture) as image:

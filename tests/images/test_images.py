@@ -49,8 +49,8 @@ COMMANDS = {
 # An image, its architecture, and the package whose unit tests run in it. The relay's ioctls and its
 # C code differ on arm64. Of the operator only the wheels do, which test_compiled_wheels.py covers.
 UNIT_TESTS = [
-    pytest.param("uinputrelay", "arm64", "uinputrelay", marks=pytest.mark.long("relay-arm64")),
-    pytest.param("bluetooth-operator", "amd64", "operator", marks=pytest.mark.long("image-units")),
+    pytest.param("uinputrelay", "arm64", "uinputrelay", marks=pytest.mark.release("arm64")),
+    ("bluetooth-operator", "amd64", "operator"),
 ]
 # Empty since glibc 2.34, but wheels for older systems still name them, such as that of hypothesis.
 # An image has them only if its own files do. The folders belong to Debian's libc6 and libc6-arm64-cross.
@@ -88,7 +88,7 @@ def arm64_image(request: pytest.FixtureRequest) -> Iterator[Container]:
         yield created
 
 
-@pytest.mark.long("arm64")
+@pytest.mark.release("arm64")
 @EMULATED_BUILD
 def test_every_program_starts_on_arm64(arm64_image: Container) -> None:
     start_programs(arm64_image)
@@ -169,7 +169,7 @@ def test_every_library_that_a_file_needs_is_in_the_image(image: Container) -> No
     assert missing_libraries(image) == ""
 
 
-@pytest.mark.long("arm64")
+@pytest.mark.release("arm64")
 @EMULATED_BUILD
 def test_every_library_that_a_file_needs_is_in_the_image_for_arm64(arm64_image: Container) -> None:
     assert missing_libraries(arm64_image) == ""
@@ -212,7 +212,7 @@ def test_the_images_are_small_together() -> None:
     )
 
 
-@pytest.mark.long("rebuild")
+@pytest.mark.release("rebuild")
 @pytest.mark.parametrize("name", build.names())
 def test_a_build_without_cached_layers_gives_the_same_image(name: str) -> None:
     build.archive(name)

@@ -52,7 +52,6 @@ def prometheus_crd(kind):
     }
 
 
-@pytest.mark.long("installer")
 def test_the_settings_of_the_page_last_over_an_update_and_an_undo(node):
     (command,) = re.findall(
         r"^    sudo (\./install .*ingress.*)", (ROOT / "docs/how-to/web.md").read_text(), re.M
@@ -79,7 +78,6 @@ def test_the_settings_of_the_page_last_over_an_update_and_an_undo(node):
     assert tls == [{"hosts": ["pads.home.example"], "secretName": "pads-tls"}]
 
 
-@pytest.mark.long("installer")
 def test_one_command_gives_a_new_page_a_port_and_an_update_opens_none(node):
     def exposure():
         return page(node)["EXPOSE"], node.kubectl.get("service", "bluetooth-web", WEB)["spec"][
@@ -102,13 +100,11 @@ def test_one_command_gives_a_new_page_a_port_and_an_update_opens_none(node):
         assert exposure() == ("", "ClusterIP")
 
 
-@pytest.mark.long("installer")
 def test_radios_can_be_given_by_their_addresses(node):
     node.succeed("./install --with web --set web.radios=04:4A:69:66:92:27,044a69669228")
     assert page(node)["RADIOS"] == "04-4a-69-66-92-27,04-4a-69-66-92-28"
 
 
-@pytest.mark.long("installer")
 def test_a_list_with_spaces_in_the_pages_configmap_keeps_its_words(node):
     node.succeed("./install --with web")
     edit = '{"data": {"ALLOW": " block unpair, restart "}}'
@@ -117,7 +113,6 @@ def test_a_list_with_spaces_in_the_pages_configmap_keeps_its_words(node):
     assert page(node)["ALLOW"] == "block,unpair,restart"
 
 
-@pytest.mark.long("installer")
 def test_an_ingress_without_a_secret_has_tls_until_the_user_names_a_url(node):
     def served():
         ingress = node.kubectl.get("ingress", "bluetooth-web", WEB)
@@ -135,7 +130,6 @@ def test_an_ingress_without_a_secret_has_tls_until_the_user_names_a_url(node):
         assert served() == ("http://pads.example", None)
 
 
-@pytest.mark.long("installer")
 def test_an_edit_of_the_pages_configmap_is_kept_until_an_option_changes_it(node):
     node.succeed("./install --with web --set web.ingress.host=old.example")
     before = page_pod(node)
@@ -168,7 +162,6 @@ def test_an_edit_of_the_pages_configmap_is_kept_until_an_option_changes_it(node)
         assert bool(reads.get("subjects")) is is_bound
 
 
-@pytest.mark.long("installer")
 def test_every_component_can_be_added_and_leaves_nothing_when_it_is_removed(node):
     node.succeed("./install")
     plain, pod = applied(node), json.loads(operator(node))["spec"]["template"]
@@ -195,7 +188,6 @@ def test_every_component_can_be_added_and_leaves_nothing_when_it_is_removed(node
     node.kubectl("get", "namespace", "bluetooth-web")
 
 
-@pytest.mark.long("installer")
 def test_the_policy_for_the_annotation_is_installed_unless_the_user_has_removed_it(node):
     for options, is_there in (
         ("", True),
@@ -208,7 +200,7 @@ def test_the_policy_for_the_annotation_is_installed_unless_the_user_has_removed_
         assert sum(name.startswith("mutatingadmission") for name in applied(node)) == count
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_encrypted_keys_are_not_installed_without_their_component(node):
     node.kubectl.apply(
         {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "bluetooth-system"}}
@@ -219,7 +211,6 @@ def test_encrypted_keys_are_not_installed_without_their_component(node):
     assert node.running() == set()
 
 
-@pytest.mark.long("installer")
 def test_the_key_that_decrypts_the_bonds_is_not_taken_away(node):
     node.write(KEYS)
     node.succeed("./install --with encrypted-keys")
@@ -232,7 +223,6 @@ def test_the_key_that_decrypts_the_bonds_is_not_taken_away(node):
     assert "keys are encrypted" in node.fail("./install")
 
 
-@pytest.mark.long("installer")
 def test_a_first_install_can_choose_its_namespace(node):
     node.succeed("./install --with namespace --set namespace.name=pads --with web; ./install")
     assert operator(node, "--namespace=pads")
@@ -242,7 +232,6 @@ def test_a_first_install_can_choose_its_namespace(node):
     assert node.running() == set()
 
 
-@pytest.mark.long("installer")
 def test_an_installation_with_kustomize_in_another_namespace_is_not_damaged(node):
     overlay = "resources: [deploy/crds, deploy/base]\nnamespace: other"
     node.write("clone/kustomization.yaml", overlay)
@@ -252,7 +241,6 @@ def test_an_installation_with_kustomize_in_another_namespace_is_not_damaged(node
     node.kubectl("get", "clusterrolebinding", "bluetooth.liken.sh")
 
 
-@pytest.mark.long("installer")
 def test_microk8s_gets_its_component_unasked(node):
     (node.folder / "bin/k3s").unlink()
     node.program("microk8s", f'shift; exec {" ".join(node.ctr)} -n k8s.io "$@"')
@@ -260,7 +248,6 @@ def test_microk8s_gets_its_component_unasked(node):
     assert "/var/snap/microk8s" in operator(node)
 
 
-@pytest.mark.long("installer")
 def test_the_choices_move_to_a_new_server_as_the_manual_says(node):
     blocks = steps("docs/how-to/backup.md", "Move to a new server")
     save, install = (text.replace("sudo ", "") for text in blocks if "settings.yaml" in text)
@@ -278,7 +265,6 @@ def test_the_choices_move_to_a_new_server_as_the_manual_says(node):
     assert page(node) == before
 
 
-@pytest.mark.long("installer")
 def test_the_choices_of_a_later_release_are_left_alone(node):
     node.kubectl("apply", "--server-side", "-f", str(ROOT / "deploy/crds.yaml"))
     node.kubectl("create", "configmap", "bluetooth-installer", "--from-literal=format=3", SYSTEM)
@@ -302,7 +288,6 @@ MISTAKES = {
 }
 
 
-@pytest.mark.long("installer")
 @pytest.mark.parametrize(("options", "message"), MISTAKES.items(), ids=MISTAKES)
 def test_a_mistake_is_named_before_anything_is_built(node, options, message):
     assert message in node.fail(f"./install {options}")

@@ -7,7 +7,7 @@ import pytest
 
 from harness.scenario.installer import NAME
 
-pytestmark = [pytest.mark.api, pytest.mark.long("installer"), pytest.mark.timeout(300)]
+pytestmark = [pytest.mark.api, pytest.mark.timeout(300)]
 
 KUBECTL = "kubectl --namespace=bluetooth-system"
 CRASH = {"restartCount": 2, "state": {"terminated": {"reason": "Error", "exitCode": 1}}}

@@ -67,7 +67,6 @@ def test_the_plugin_ignores_the_python_variables_of_its_caller(plugin, tmp_path)
     assert output_of(plugin, PYTHONPATH=str(tmp_path)) == "installed\n"
 
 
-@pytest.mark.long("installer")
 @pytest.mark.api
 @pytest.mark.timeout(300)
 def test_the_umask_of_the_caller_makes_no_file_writable_for_others(node):

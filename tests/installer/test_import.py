@@ -32,7 +32,6 @@ def keys(node, namespace="bluetooth-system"):
     return {name for name in names.split() if not name.endswith("-spec")}
 
 
-@pytest.mark.long("installer")
 @pytest.mark.parametrize(
     ("answers", "imported"),
     [
@@ -74,7 +73,7 @@ def until_the_build(node, options=""):
     return done.stdout + done.stderr
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("options", "imports"), [("", True), ("--yes", True), ("--no-import", False)]
 )
@@ -83,7 +82,7 @@ def test_a_script_imports_unless_it_declines(paired, options, imports):
     assert ("will be imported" in said, "Building" in said) == (imports, True)
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_keys_that_a_user_has_restored_or_chosen_get_no_company(paired):
     paired.kubectl.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}})
     secret = ("secret", PAD, "-n", NAMESPACE)
@@ -96,7 +95,7 @@ def test_keys_that_a_user_has_restored_or_chosen_get_no_company(paired):
     assert "Building" in until_the_build(paired, "--disconnect keyboards")
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_a_script_does_not_give_the_pairings_up_for_lack_of_python(paired):
     for version in ("", ".11", ".12", ".13", ".14"):
         paired.program(f"python3{version}", "exit 1")
@@ -115,7 +114,6 @@ def unpair(node, secret):
     )
 
 
-@pytest.mark.long("installer")
 def test_no_later_installation_brings_an_unpaired_device_back(paired):
     paired.succeed("./install")
     assert keys(paired) == {PAD, KEYBOARD}
@@ -131,7 +129,6 @@ def test_no_later_installation_brings_an_unpaired_device_back(paired):
     assert (keys(paired), "active" in paired.bluetooth()) == (set(), True)
 
 
-@pytest.mark.long("installer")
 def test_the_adapter_of_an_installation_without_a_record_prevents_the_import(paired):
     paired.kubectl("apply", "--server-side", "-f", str(CRDS))
     paired.kubectl("wait", "crds", "--all", "--for=condition=Established")
@@ -143,7 +140,6 @@ def test_the_adapter_of_an_installation_without_a_record_prevents_the_import(pai
         paired.kubectl("delete", "adapter", RADIO)
 
 
-@pytest.mark.long("installer")
 def test_a_keyboard_that_was_paired_with_the_node_again_is_imported_only_by_choice(paired):
     paired.succeed("./install; ./install undo")
     info = next(paired.folder.glob("var/lib/bluetooth/*/*:02/info"))
@@ -168,13 +164,11 @@ def test_a_keyboard_that_was_paired_with_the_node_again_is_imported_only_by_choi
     assert keys(paired) == {KEYBOARD}
 
 
-@pytest.mark.long("installer")
 def test_a_node_that_was_only_prepared_is_imported_by_the_first_installation(paired):
     paired.succeed("./install node --disconnect keyboards; ./install")
     assert keys(paired) == {PAD, KEYBOARD}
 
 
-@pytest.mark.long("installer")
 def test_the_keys_go_to_the_chosen_namespace_with_the_kubectl_that_knows_the_cluster(paired):
     for name in ("k3s", "kubectl"):
         (paired.folder / "bin" / name).rename(paired.folder / f"bin/real-{name}")
@@ -184,7 +178,6 @@ def test_the_keys_go_to_the_chosen_namespace_with_the_kubectl_that_knows_the_clu
     assert keys(paired, "pads") == {PAD, KEYBOARD}
 
 
-@pytest.mark.long("installer")
 def test_the_node_keeps_its_service_if_the_import_fails_and_the_next_run_completes_it(paired):
     kubectl = paired.folder / "bin/kubectl"
     script = kubectl.read_text()
@@ -198,7 +191,6 @@ def test_the_node_keeps_its_service_if_the_import_fails_and_the_next_run_complet
     assert keys(paired) == {PAD, KEYBOARD}
 
 
-@pytest.mark.long("installer")
 def test_host_bus_is_chosen_with_its_price_and_stays(paired):
     said = paired.succeed("./install --with host-bus --with prepare-node").partition("Building")[0]
     assert ("every local user" in said, "lose Bluetooth" in said) == (True, False)
@@ -219,7 +211,6 @@ def test_host_bus_is_chosen_with_its_price_and_stays(paired):
     ]
 
 
-@pytest.mark.long("installer")
 def test_it_asks_again_if_the_keyboard_cannot_be_imported(paired):
     info = next(paired.folder.glob("var/lib/bluetooth/*/*:02/info"))
     info.write_text(info.read_text().replace("Key=1", "Key="))
@@ -236,7 +227,6 @@ def test_it_asks_again_if_the_keyboard_cannot_be_imported(paired):
     assert (keys(paired), "active" in paired.bluetooth()) == ({PAD}, True)
 
 
-@pytest.mark.long("installer")
 def test_a_script_stops_if_the_keyboard_cannot_be_imported(paired):
     info = next(paired.folder.glob("var/lib/bluetooth/*/*:02/info"))
     info.write_text(info.read_text().replace("Key=1", "Key="))
@@ -245,7 +235,6 @@ def test_a_script_stops_if_the_keyboard_cannot_be_imported(paired):
     paired.succeed("./install --disconnect keyboards")
 
 
-@pytest.mark.long("installer")
 def test_a_node_that_has_never_paired_anything_is_installed_with_import(node):
     (node.folder / "var/lib/bluetooth").mkdir()
     assert "no pairings to import" in node.succeed("./install --import")

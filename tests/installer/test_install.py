@@ -17,7 +17,7 @@ pytestmark = [pytest.mark.api, pytest.mark.timeout(900)]
 APPLY = ("apply", "--server-side", "-f", str(CRDS), "-f", str(INSTALL))
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_the_block_in_the_readme_prepares_the_node_and_installs(node):
     node.succeed(block("README.md", "Install it").replace("sudo ", ""))
 
@@ -32,7 +32,6 @@ def test_the_block_in_the_readme_prepares_the_node_and_installs(node):
     assert len(node.calls("kubectl -n bluetooth-system rollout status")) == 2
 
 
-@pytest.mark.long("installer")
 def test_changed_source_replaces_the_pods_and_the_earlier_images_stay_for_a_rollback(node):
     node.change_source("first")
     node.succeed("./install")
@@ -55,7 +54,6 @@ def test_changed_source_replaces_the_pods_and_the_earlier_images_stay_for_a_roll
     assert node.pinned() == first | node.running()
 
 
-@pytest.mark.long("installer")
 def test_an_untested_bluez_is_named_with_the_way_back_before_anything_is_replaced(node):
     assert "tested only" not in node.succeed("./install")
     (earlier,) = {name.rpartition(":")[2] for name in node.running()}
@@ -68,7 +66,6 @@ def test_an_untested_bluez_is_named_with_the_way_back_before_anything_is_replace
     assert {name.rpartition(":")[2] for name in node.running()} == {earlier}
 
 
-@pytest.mark.long("installer")
 def test_after_a_failed_build_the_advised_command_keeps_the_running_images(node):
     node.succeed("./install")
     before = (node.running(), node.images())
@@ -81,7 +78,6 @@ def test_after_a_failed_build_the_advised_command_keeps_the_running_images(node)
     assert (node.running(), node.images()) == before
 
 
-@pytest.mark.long("installer")
 def test_a_tag_that_a_user_has_set_for_kustomize_keeps_its_image(node):
     node.succeed("./install node --tag mine")
     before = {name: node.images()[name][1] for name in node.pinned()}
@@ -123,7 +119,6 @@ OBSTACLES: dict[str, Callable[[InstallerNode], object]] = {
 }
 
 
-@pytest.mark.long("installer")
 @pytest.mark.parametrize("message", OBSTACLES)
 def test_an_obstacle_is_named_before_the_node_or_the_cluster_changes(node, message):
     OBSTACLES[message](node)
@@ -133,7 +128,6 @@ def test_an_obstacle_is_named_before_the_node_or_the_cluster_changes(node, messa
     assert node.bluetooth() == {"active", "blocked"}
 
 
-@pytest.mark.long("installer")
 def test_a_cluster_is_installed_once_its_other_nodes_have_the_images(node):
     node.add_radio_node()
     node.succeed("./install node --tag mine")
@@ -143,7 +137,6 @@ def test_a_cluster_is_installed_once_its_other_nodes_have_the_images(node):
     assert node.running() == node.pinned()
 
 
-@pytest.mark.long("installer")
 def test_an_installation_from_other_manifests_is_replaced_only_on_request(node):
     node.succeed("./install")
     installed, images = node.running(), node.images()
@@ -161,7 +154,6 @@ def test_an_installation_from_other_manifests_is_replaced_only_on_request(node):
         assert "Helm manages" in node.run(command).stderr
 
 
-@pytest.mark.long("installer")
 def test_a_class_that_the_administrator_has_edited_survives_an_update_and_undo(node):
     node.succeed("./install")
     patch = '--patch={"spec": {"selectors": [{"cel": {"expression": "false"}}]}}'
@@ -171,7 +163,7 @@ def test_a_class_that_the_administrator_has_edited_survives_an_update_and_undo(n
     assert node.kubectl.get("deviceclass", "bluetooth-input") == before
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_the_administrators_own_class_is_left_as_it_is(node):
     own = {"selectors": [{"cel": {"expression": "false"}}]}
     head = {"apiVersion": "resource.k8s.io/v1", "kind": "DeviceClass"}

@@ -18,7 +18,7 @@ def scanning(node):
     return node
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_install_node_does_not_strand_a_keyboard(node):
     info = "[General]\nClass=0x002540\n[LinkKey]\n"
     node.write("var/lib/bluetooth/04:4A:69:66:92:27/A0:00:00:00:00:02/info", info)
@@ -26,7 +26,7 @@ def test_install_node_does_not_strand_a_keyboard(node):
     assert (node.bluetooth(), node.calls("docker build")) == ({"active", "blocked"}, [])
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("command", "remedy"),
     [("./install", "--with host-bus"), ("./install node --yes", "--disconnect programs")],
@@ -37,7 +37,6 @@ def test_a_script_does_not_end_the_bluetooth_of_a_program(scanning, command, rem
     assert "Building" in scanning.run(f"{command} {remedy}").stdout
 
 
-@pytest.mark.long("installer")
 def test_a_terminal_gets_a_question_about_the_program(scanning):
     with Terminal(*scanning.command("./install"), environment=os.environ, timeout=600) as terminal:
         terminal.expect("it is scanning.*Continue")
@@ -46,13 +45,11 @@ def test_a_terminal_gets_a_question_about_the_program(scanning):
     assert scanning.calls("docker build") == []
 
 
-@pytest.mark.long("installer")
 def test_a_prepared_node_is_never_refused(scanning):
     scanning.write("etc/modules-load.d/bluetooth.liken.sh.conf")
     assert "Building" in scanning.run("./install node").stdout
 
 
-@pytest.mark.long("installer")
 @pytest.mark.parametrize(
     ("options", "message"),
     [

@@ -10,7 +10,7 @@ import pytest
 from harness.scenario.installer import tags
 from harness.vm.terminal import Terminal
 
-pytestmark = [pytest.mark.api, pytest.mark.long("installer"), pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.api, pytest.mark.timeout(900)]
 
 BONDS = {
     "11:11:11:11:11:11": "Name=Pad\x1b[2J\x9b\nClass=0x002508\n[LinkKey]\nKey=5EC2E7",

@@ -5,7 +5,7 @@ import pytest
 from harness.scenario.installer import NAME, InstallerNode
 from tools.manifests import CRDS
 
-pytestmark = [pytest.mark.api, pytest.mark.long("installer"), pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.api, pytest.mark.timeout(900)]
 
 SYSTEM, WEB = "--namespace=bluetooth-system", "--namespace=bluetooth-web"
 

@@ -21,14 +21,13 @@ def without_rbac(node):
         node.kubectl("delete", *binding)
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_a_first_installation_is_refused(node):
     with without_rbac(node):
         assert REMEDY in node.fail("./install --yes")
     assert (node.is_prepared(), node.calls("docker build")) == (False, [])
 
 
-@pytest.mark.long("installer")
 def test_an_update_goes_on_and_ends_with_a_warning(node):
     node.succeed("./install")
     node.change_source("update")

@@ -121,7 +121,6 @@ def containers(node):
     }
 
 
-@pytest.mark.long("installer")
 @pytest.mark.api
 @pytest.mark.timeout(900)
 def test_settings_and_edits_with_kubectl_last_until_an_option_changes_them(node):

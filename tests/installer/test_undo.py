@@ -27,7 +27,7 @@ def allocate(kubectl: Kubectl, name: str, driver: str, pool: str) -> None:
     kubectl("patch", "resourceclaim", name, "--subresource=status", "--type=merge", "-p", patch)
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_undo_changes_nothing_while_a_pod_uses_a_controller(node):
     allocate(node.kubectl, "pad", "bluetooth.liken.sh", NAME)
     assert "these claims: default/pad." in node.fail("./install undo")
@@ -55,7 +55,6 @@ def test_undo_waits_for_the_players_and_keeps_the_pairings(node):
     node.kubectl("get", *BOND)
 
 
-@pytest.mark.long("installer")
 @pytest.mark.parametrize("is_last", [True, False], ids=["the last node", "one of two nodes"])
 def test_undo_is_not_stopped_by_ended_claims_that_no_operator_has_removed(node, is_last):
     node.succeed("./install")
@@ -82,7 +81,6 @@ def test_undo_is_not_stopped_by_ended_claims_that_no_operator_has_removed(node, 
     kubectl("delete", "peripherals", "--all")  # or the fixture could not delete the DaemonSets
 
 
-@pytest.mark.long("installer")
 def test_undo_leaves_the_operator_to_the_other_nodes(node):
     node.succeed("./install")
     node.add_radio_node()
@@ -98,7 +96,6 @@ WITHOUT_CLUSTER = {
 }
 
 
-@pytest.mark.long("installer")
 @pytest.mark.parametrize("cause", WITHOUT_CLUSTER.values(), ids=WITHOUT_CLUSTER)
 def test_undo_needs_no_cluster_and_prepare_node_obeys_its_mark(node, cause):
     node.succeed(PREPARE)
@@ -111,14 +108,12 @@ def test_undo_needs_no_cluster_and_prepare_node_obeys_its_mark(node, cause):
     assert (node.is_prepared(), node.bluetooth()) == (False, {"active", "blocked"})
 
 
-@pytest.mark.long("installer")
 def test_the_next_install_removes_the_mark(node):
     node.write(MARK)
     node.succeed("./install node")
     assert ((node.folder / MARK).exists(), node.bluetooth()) == (False, {"masked"})
 
 
-@pytest.mark.long("installer")
 @pytest.mark.parametrize("found", [{"active"}, {"masked"}, {"blocked"}], ids=str)
 def test_undo_restores_what_the_first_preparation_has_found(node, found):
     (node.folder / "service/active").unlink()
@@ -129,7 +124,6 @@ def test_undo_restores_what_the_first_preparation_has_found(node, found):
     assert node.bluetooth() == found
 
 
-@pytest.mark.long("installer")
 def test_a_node_that_was_prepared_without_a_record_gets_a_running_service(node):
     node.write("etc/modules-load.d/bluetooth.liken.sh.conf")
     node.write("class/rfkill/rfkill1/soft", "0\n")  # that preparation has unblocked the radio
@@ -163,7 +157,7 @@ container debug shell /run/bluetooth.liken.sh
 """
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_undo_stops_only_our_containers(node):
     node.program("kubectl", "exit 1")
     assert node.succeed(START + CONTAINERS + UNDO).split() == [
@@ -184,7 +178,7 @@ DEVICE_RULES = {
 }
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_undo_without_the_cluster_stops_exactly_the_containers_with_our_devices(node):
     node.program("kubectl", "exit 1")
     (claim,) = (ROOT / "tests/stored/0.6.0/cdi-players").iterdir()

@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 
-from tools.dev import git, passes
+from tools.dev import git
 
 
 @pytest.fixture
@@ -14,11 +14,10 @@ def commit(tmp_path, monkeypatch):
     monkeypatch.setattr(git, "ROOT", tmp_path / "repository")
     subprocess.run(["git", "init", "--quiet", git.ROOT], check=True)
 
-    def add(*options):
+    def add():
         subprocess.run(["git", "add", "--all"], cwd=git.ROOT, check=True)
         author = ("-c", "user.name=Test", "-c", "user.email=test@example.com")
-        command = ["git", *author, "commit", "--quiet", "--allow-empty", "-m", "Change", *options]
+        command = ["git", *author, "commit", "--quiet", "--allow-empty", "-m", "Change"]
         subprocess.run(command, cwd=git.ROOT, check=True)
-        return passes.source().commit[:8]
 
     return add

@@ -14,7 +14,7 @@ QUICK_IN_THE_LAB = f"pytestmark = [\n    pytest.mark.quick,\n    pytest.mark.lab
 
 
 @pytest.mark.parametrize(
-    ("text", "markers", "tiers", "expected"),
+    ("text", "markers", "shard", "expected"),
     [
         (UNIT, "units", "quick", True),
         (ONE_API_TEST, "units", "quick", True),
@@ -24,13 +24,13 @@ QUICK_IN_THE_LAB = f"pytestmark = [\n    pytest.mark.quick,\n    pytest.mark.lab
         (UNIT, "api oracles", "", False),
         (ONE_API_TEST, "api oracles", "", True),
         (ONE_API_TEST, "api oracles", "quick", False),
-        (ONE_API_TEST, "api oracles", "quick ci", True),
+        (ONE_API_TEST, "api oracles", "host", True),
         (QUICK_IN_THE_LAB, "lab cluster", "quick", True),
         (QUICK_IN_THE_LAB, "api", "quick", False),
     ],
 )
-def test_which_files_a_part_imports(text, markers, tiers, expected):
-    assert is_needed(text, markers.split(), tiers.split()) is expected
+def test_which_files_a_part_imports(text, markers, shard, expected):
+    assert is_needed(text, markers.split(), only_quick=shard == "quick") is expected
 
 
 def run_pytest(folder, *options):

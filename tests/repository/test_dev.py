@@ -40,12 +40,12 @@ def test_a_step_that_fails_for_another_reason_is_not_repeated(tmp_path: Path) ->
     ("arguments", "extras"),
     [
         ("-s images -- --platform linux/arm64", {"arm64"}),
-        ("-s image-tests", {"arm64"}),
         ("-s package -- operator-1.0.0", {"arm64"}),
-        ("long relay-arm64", {"arm64"}),
-        ("-s long -- --tier=stock-node", {"stock"}),
+        ("release arm64", {"arm64"}),
+        ("-s pytest -- --shard=stock-node", {"stock"}),
         ("-- tests/stock -k reboot", {"stock"}),
-        ("long web stock-node", {"browser", "stock"}),
+        ("browser stock-node", {"browser", "stock"}),
+        ("-- packages/operator/tests/api/browser", {"browser"}),
         ("-s images", set()),
     ],
 )
@@ -150,7 +150,7 @@ def test_a_user_without_root_gets_the_command_that_installs_what_is_missing(monk
         apt.install([Need("sh"), TOOL])
 
 
-@pytest.mark.parametrize("command", ["test", "test full", "demo"])
+@pytest.mark.parametrize("command", ["test all", "demo"])
 def test_where_nothing_can_be_mounted_the_command_that_works_is_named(command, tmp_path):
     # What unshare does in a container without CAP_SYS_ADMIN.
     (tmp_path / "unshare").write_text("#!/bin/sh\nexit 1\n")
@@ -159,13 +159,13 @@ def test_where_nothing_can_be_mounted_the_command_that_works_is_named(command, t
     environment = os.environ | {"PATH": str(tmp_path)}
     done = subprocess.run(arguments, env=environment, capture_output=True, text=True)
     (sentence,) = done.stderr.splitlines()
-    assert (done.returncode, sentence.rpartition(": ")[2]) == (1, "./dev test units")
+    assert (done.returncode, sentence.rpartition(": ")[2]) == (1, "./dev test")
 
 
 def test_a_cache_that_cannot_be_made_gets_a_sentence(tmp_path, monkeypatch):
     (tmp_path / "file").touch()
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "file"))
-    monkeypatch.setattr(sys, "argv", ["dev", "test", "units"])
+    monkeypatch.setattr(sys, "argv", ["dev", "test"])
     with pytest.raises(SystemExit, match=r"cannot set up: .*Not a directory.*XDG_CACHE_HOME"):
         main.main()
 

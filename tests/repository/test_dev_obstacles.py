@@ -43,9 +43,7 @@ def refusal(commit, monkeypatch):
     return run
 
 
-@pytest.mark.parametrize(
-    "command", ["demo", "test", "test units", "test changed", "nox -l", "setup"]
-)
+@pytest.mark.parametrize("command", ["demo", "test", "test all", "nox -l", "setup"])
 def test_another_system_than_linux(refusal, monkeypatch, command):
     monkeypatch.setattr(sys, "platform", "darwin")
     assert "needs Linux, not darwin" in refusal(command)
@@ -54,8 +52,8 @@ def test_another_system_than_linux(refusal, monkeypatch, command):
 @pytest.mark.parametrize(
     ("command", "is_refused"),
     [
-        *((command, True) for command in ("demo", "test", "test full", "test long restarts")),
-        *((command, False) for command in ("test units", "test long walks", "nox -s images")),
+        *((command, True) for command in ("demo", "test all", "test all radio")),
+        *((command, False) for command in ("test", "test all host", "nox -s images")),
     ],
 )
 def test_another_processor_only_matters_for_the_guest(refusal, monkeypatch, command, is_refused):
@@ -66,10 +64,9 @@ def test_another_processor_only_matters_for_the_guest(refusal, monkeypatch, comm
 @pytest.mark.parametrize(
     ("command", "is_refused"),
     [
-        *((f"test {tier}", True) for tier in ("", "units", "ci", "full", "changed", "long update")),
+        *((f"test {tier}", True) for tier in ("", "all", "release")),
         ("nox -s lint", True),
         ("demo", False),
-        ("test long walks", False),
         ("test -- -k window", False),
         ("nox -s types", False),
     ],
@@ -81,7 +78,7 @@ def test_a_folder_without_git_only_matters_for_what_uses_git(refusal, command, i
 
 @pytest.mark.parametrize(
     ("command", "is_refused"),
-    [("test ci", True), ("test full", True), ("test long update", True), ("test", False)],
+    [("test all", True), ("test all host", True), ("test release", True), ("test", False)],
 )
 def test_a_shallow_clone_only_matters_for_what_reads_a_release(refusal, command, is_refused):
     (git.ROOT / ".git/shallow").write_text(git.output("rev-parse", "HEAD") + "\n")
@@ -92,12 +89,12 @@ def test_a_shallow_clone_only_matters_for_what_reads_a_release(refusal, command,
     ("command", "gigabytes", "built", "is_refused"),
     [
         ("demo", 3, (), True),
-        ("test", 3, (), True),
+        ("test all", 2, (), True),
         ("demo", 6, (), False),
         ("demo", 3, BUILT[:2], False),
         ("demo", 0.2, BUILT, False),
-        ("test units", 1, (), False),
-        ("test units", 0.1, (), True),
+        ("test", 1, (), False),
+        ("test", 0.1, (), True),
     ],
 )
 def test_the_disk_needs_room_only_for_what_is_still_to_be_built(
@@ -120,7 +117,7 @@ def test_every_git_that_a_command_starts_accepts_the_clone_of_another_user(refus
         return subprocess.run(command, env=os.environ, capture_output=True).returncode == 0
 
     assert not succeeds("ls-files")
-    assert refusal("test units") == ""
+    assert refusal("test") == ""
     assert succeeds("ls-files")
     assert succeeds("ls-remote", git.ROOT)
     assert succeeds("config", "user.name"), "the machine's own settings are lost"

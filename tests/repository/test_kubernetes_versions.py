@@ -10,7 +10,6 @@ from draplugin.driver._wire import DRA_SERVICES
 from draplugin.validation import SERVED
 
 from harness.cluster.binaries.follow import PINS, PYTHON_PINS, ROOT, moved, with_head
-from harness.cluster.plugin import release_without_taints
 
 PAGE = ROOT / "packages/draplugin/docs/kubernetes-versions.md"
 ROWS = [
@@ -61,11 +60,3 @@ def test_a_go_mod_gets_the_go_and_the_modules_of_the_release(folder, replaces):
     assert "\ngo 1.27.0\n" in new
     assert ("replace k8s.io/ktesting => k8s.io/ktesting v0.38.0-rc.0\n" in new) is replaces
     assert new.partition("\nrequire")[2] == ours.partition("\nrequire")[2]
-
-
-@pytest.mark.parametrize(
-    ("wanted", "pinned", "release"),
-    [(None, "v1.37.2", None), (None, "v1.38.0", "1.36"), ("1.34", "v1.38.0", "1.34")],
-)
-def test_a_run_without_taints_takes_a_release_that_can_switch_them_off(wanted, pinned, release):
-    assert release_without_taints(wanted, pinned) == release

@@ -22,18 +22,18 @@ def test_each_week_runs_every_shard(tmp_path):
     script = WEEKLY["shards"]["steps"][-1]["run"]
     environment = os.environ | {"GITHUB_OUTPUT": str(output)}
     subprocess.run(["sh", "-ec", script], cwd=ROOT, env=environment, check=True)
-    assert json.loads(output.read_text().removeprefix("names=")) == list(shards())
-    assert "needs.shards.outputs.names" in WEEKLY["long"]["strategy"]["matrix"]["shard"]
+    listed = json.loads(output.read_text().removeprefix("names="))
+    assert [name for words in listed for name in plan.parse(words.split()).shards] == list(shards())
+    assert "needs.shards.outputs.names" in WEEKLY["tests"]["strategy"]["matrix"]["shard"]
 
 
-def test_each_week_runs_the_full_tier_with_and_without_the_lock_file():
-    assert WEEKLY["full"]["strategy"]["matrix"] == {"unlocked": ["", "1"]}
-    assert WEEKLY["full"]["steps"][-1]["run"].endswith("UNLOCKED ./dev test full")
+def test_each_week_also_runs_the_packages_without_the_lock_file():
+    assert WEEKLY["unlocked"]["steps"][-1]["run"].endswith("UNLOCKED=1 ./dev test release wheels")
 
 
 def test_each_week_uses_new_seeds_and_sudo_passes_that_setting_on():
     assert WORKFLOW["env"]["TEST_SEED"] == "new"
-    for job in ("long", "full"):
+    for job in ("tests", "unlocked"):
         assert "--preserve-env=CI,TEST_SEED" in WEEKLY[job]["steps"][-1]["run"]
 
 
@@ -51,10 +51,10 @@ def test_a_job_has_root_and_the_history_if_its_tests_need_them(job):
     script = re.sub(
         r"(.*)\.ci/run",
         lambda match: (ROOT / ".ci/run").read_text().replace("./dev", f"{match[1]}./dev"),
-        script.replace('"$SHARD"', ""),
+        re.sub(r'"\$\{SHARD.*', "all", script),
     )
     (checkout,) = (step for step in job["steps"] if "actions/checkout" in step.get("uses", ""))
     for prefix, arguments in re.findall(r"^([^#\n]*)\./dev test(.*)", script, re.MULTILINE):
         assert prefix.startswith("sudo ")
-        if plan.needs_history(plan.parse(arguments.split())):
+        if not plan.parse(arguments.split()).is_quick:
             assert checkout["with"].get("fetch-depth") == 0

@@ -19,7 +19,7 @@ from harness.bluetooth.controllers import DualSense, Remote
 from harness.containers import sample
 from harness.vm.daemon import Daemon
 
-pytestmark = [pytest.mark.lab, pytest.mark.long("samples"), pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.lab, pytest.mark.release("samples"), pytest.mark.timeout(900)]
 
 # The title of the page is the last key that the browser received.
 PAGE = (

@@ -17,7 +17,7 @@ from harness.containers.sample_images import SAMPLES
 from harness.containers.sandbox import Pod
 from harness.scenario import media_bus
 
-pytestmark = [pytest.mark.lab, pytest.mark.long("samples"), pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.lab, pytest.mark.release("samples"), pytest.mark.timeout(900)]
 
 FOLDER = "/var/run/bluetooth.liken.sh/dbus"
 VARIABLE = {"DBUS_SYSTEM_BUS_ADDRESS": f"unix:path={FOLDER}/system_bus_socket"}

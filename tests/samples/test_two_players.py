@@ -18,7 +18,7 @@ from harness.scenario.waiting import until
 
 from .test_containers import log_has, pair
 
-pytestmark = [pytest.mark.lab, pytest.mark.long("samples"), pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.lab, pytest.mark.release("samples"), pytest.mark.timeout(900)]
 
 # A DualSense has one input node each for the buttons, the motion sensors and the touchpad.
 INPUT_NODES = 3

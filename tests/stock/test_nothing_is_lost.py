@@ -8,7 +8,7 @@ from harness.pages import block
 from harness.stock import keyboard, readme, sensor
 
 # The first test also waits for all builds.
-pytestmark = [pytest.mark.vm, pytest.mark.long("stock-import"), pytest.mark.timeout(5400)]
+pytestmark = [pytest.mark.vm, pytest.mark.release("stock-import"), pytest.mark.timeout(5400)]
 
 NAMESPACE = "bluetooth-system"
 PROGRAMS = ("bleak", "habluetooth")

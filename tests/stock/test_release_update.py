@@ -6,7 +6,7 @@ import pytest
 from harness.stock import readme
 from tools.images import build
 
-pytestmark = [pytest.mark.vm, pytest.mark.long("stock-update"), pytest.mark.timeout(5400)]
+pytestmark = [pytest.mark.vm, pytest.mark.release("stock-update"), pytest.mark.timeout(5400)]
 
 NAMESPACE = "bluetooth-system"
 OPERATOR = ("-n", NAMESPACE, "daemonset/bluetooth-operator")

@@ -12,7 +12,7 @@ from harness.pages import block
 from harness.stock import keyboard, readme, source
 
 # The first test also waits for all builds.
-pytestmark = [pytest.mark.vm, pytest.mark.long("stock-node"), pytest.mark.timeout(5400)]
+pytestmark = [pytest.mark.vm, pytest.mark.release("stock-node"), pytest.mark.timeout(5400)]
 
 NAMESPACE = "bluetooth-system"
 TARGETS = {

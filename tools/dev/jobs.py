@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import subprocess
 import time
-from collections.abc import Collection
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from contextlib import suppress
 from dataclasses import dataclass
@@ -12,7 +11,7 @@ from pathlib import Path
 
 from tools.progress import StatusLine, elapsed
 
-from . import logs, passes
+from . import logs
 from .plan import Stage
 from .steps import log
 
@@ -24,21 +23,17 @@ class _Job:
     label: str
     command: list[str]
     file: Path | None
-    is_whole_shard: bool
     is_running: bool = False
     passed: bool = False
     seconds: float = 0.0
 
     def run(self) -> _Job:
         """Run the job to its end, and return it."""
-        source = passes.source()
         start = time.monotonic()
         self.is_running = True
         self.passed = self._call() == 0
         self.is_running = False
         self.seconds = time.monotonic() - start
-        if self.passed and self.is_whole_shard:
-            passes.record(self.label, source)
         return self
 
     def _call(self) -> int:
@@ -54,13 +49,10 @@ class _Job:
         return self.file.read_text(errors="replace")
 
 
-def run_stages(
-    nox: Path, stages: list[Stage], shards: Collection[str] = (), *, show_output: bool = False
-) -> list[str]:
+def run_stages(nox: Path, stages: list[Stage], *, show_output: bool = False) -> list[str]:
     """Run all stages, print the result and the time of each job, and return the failed jobs.
 
-    A pass is recorded for each job whose label is one of `shards`. With `show_output`, the jobs
-    print their output themselves, instead of writing it to log files.
+    With `show_output`, the jobs print their output themselves, instead of writing it to log files.
     """
     began = time.monotonic()
     folder = None if show_output else logs.new_folder()
@@ -71,7 +63,7 @@ def run_stages(
         jobs = []
         for label, arguments in stage.jobs.items():
             file = folder / f"{label}.log" if folder else None
-            jobs.append(_Job(label, [str(nox), *arguments], file, label in shards))
+            jobs.append(_Job(label, [str(nox), *arguments], file))
         _run_stage(jobs, stage.at_once or len(jobs), began)
         all_jobs += jobs
     _print_totals("".join(job.output() for job in all_jobs))

@@ -1,7 +1,7 @@
-"""Choose how the guests of `./dev test` run, and which Kubernetes they get.
+"""Choose how the guests of `./dev test` run.
 
 Only the harness can find this out, and it runs in the environment that nox creates. So this module
-asks the harness through nox sessions, and passes the choices to the tests in environment variables.
+asks the harness through a nox session, and passes the choice to the tests in an environment variable.
 """
 
 from __future__ import annotations
@@ -17,8 +17,10 @@ from .steps import fail
 
 ACCEL = "LAB_ACCEL"
 UML = "uml"
-# If this variable is set, the tests take an older, packaged Kubernetes instead of compiling one.
-NO_COMPILE = "KUBERNETES_WITHOUT_COMPILING"
+_QUICK_REMARK = (
+    "These tests used the oldest supported Kubernetes, which has no device taints, and no kernel"
+    ' or bluetoothd. "./dev test all" tests those, and the newest Kubernetes.'
+)
 
 
 def may_use_uml(request: Request) -> bool:
@@ -29,18 +31,13 @@ def may_use_uml(request: Request) -> bool:
 
 def prepare(nox: Path, request: Request) -> list[str]:
     """Set the environment variables for the tests. Returns lines to print after the results."""
-    if request.tier == "quick":
-        os.environ[NO_COMPILE] = "1"
+    if request.is_quick:
+        return [_QUICK_REMARK]
     if os.environ.get(ACCEL) or not request.prefers_uml:
         return []
     accel, *remarks = _ask(nox, "fastest-guest")
     os.environ[ACCEL] = accel
     return remarks
-
-
-def untested(nox: Path, request: Request) -> list[str]:
-    """Return lines that say what the Kubernetes of this run has left untested."""
-    return _ask(nox, "untested") if request.tier == "quick" else []
 
 
 def _ask(nox: Path, session: str) -> list[str]:

@@ -11,29 +11,26 @@ from pathlib import Path
 
 from tools import cache, lock, needs
 
-from . import apt, changed, git, jobs, lab, obstacles, passes, plan, seed
+from . import apt, git, jobs, lab, obstacles, plan, seed
 from .shards import shards
 from .steps import fail, log, run
 
 _EXAMPLES = """examples:
-  ./dev test                    style, types, the cheap unit tests, and the main path
-  ./dev test units              style, types and all unit tests; needs no root
-  ./dev test ci                 the tests that CI runs after ./dev test
-  ./dev test full               both, and all other tests that take less than a minute each
-  ./dev test long [SHARD ...]   the remaining tests: restarts, updates, several nodes, arm64
-  ./dev test changed [COMMIT]   the tests of full and long that a change can affect; --dry-run only lists them
-  TEST_SEED=new ./dev test      with other random choices than the usual ones
-  LAB_ACCEL=qemu ./dev test long SHARD   a shard on Debian's kernel, not under User-Mode Linux
-  ./dev test -- -k window       only the tests with this word in their name, from any tier
-  ./dev demo -- --keep          stay up after the demo, for kubectl and your own pods
+  ./dev test                       style, types, the cheap unit tests, and the main API tests; needs no root
+  ./dev test all [SHARD ...]       also the tests with a real kernel, bluetoothd and kubelet
+  ./dev test release [SHARD ...]   what a release needs besides: arm64, other systems, large numbers
+  TEST_SEED=new ./dev test         with other random choices than the usual ones
+  LAB_ACCEL=qemu ./dev test all SHARD   a shard on Debian's kernel, not under User-Mode Linux
+  ./dev test -- -k window          only the tests with this word in their name, from any tier
+  ./dev demo -- --keep             stay up after the demo, for kubectl and your own pods
 
 Arguments after the command are passed to nox, and those after -- to pytest or the demo."""
 _COMMANDS = {
-    "test": "run a tier of the tests: units, quick (the default), ci, full, long or changed",
+    "test": "run the quick tests, or those of the tier all or release",
     "demo": "pair an emulated gamepad and read it in a pod; print each step",
     "control-plane": "run a Kubernetes control plane until Ctrl-C",
     "nox": "run nox, which has a session for each check; ./dev nox -l lists them",
-    "shards": "list the shards of the tier long and when each last passed; with --json only their names",
+    "shards": "list the shards of the tests; with --json only their tiers and names",
     "setup": "only install the tools",
 }
 
@@ -47,11 +44,6 @@ def main() -> int:
         return 0
     if obstacle := obstacles.of_the_system():
         fail(obstacle)
-    if command == "test" and options[:1] == ["changed"]:
-        names = changed.shards_to_run(options[1:])
-        if not names:
-            return 0
-        options = ["long", *names]
     request = plan.parse(options) if command == "test" else None
     try:
         nox = _set_up(command, options, request)
@@ -74,9 +66,7 @@ def _test(nox: Path, request: plan.Request) -> None:
     uml = os.environ.get(lab.ACCEL) == lab.UML
     stages = plan.stages(request, uml=uml, cores=len(os.sched_getaffinity(0)))
     # A developer who passes options, such as -s or --list, wants to see their effect.
-    failed = jobs.run_stages(nox, stages, request.whole_shards, show_output=request.has_options)
-    if not failed:
-        remarks += lab.untested(nox, request)
+    failed = jobs.run_stages(nox, stages, show_output=request.has_options)
     for line in remarks:
         log(line)
     if failed:
@@ -99,12 +89,10 @@ def _command() -> str:
 
 def _list_shards(*, as_json: bool) -> None:
     if as_json:
-        print(json.dumps([*shards()]))
+        print(json.dumps([f"{shard.tier} {name}" for name, shard in shards().items()]))
         return
     for name, shard in shards().items():
-        print(f"{name:17} {shard.minutes:3} min  {shard.runs}")
-        print(f"{'':27}proves: {', '.join(shard.proves) or 'only its own tests'}")
-        print(f"{'':27}{passes.describe(name)}")
+        print(f"{shard.tier:8} {name:16} {shard.runs}")
 
 
 def _set_up(command: str, options: list[str], request: plan.Request | None) -> Path:
@@ -131,7 +119,7 @@ def _set_up(command: str, options: list[str], request: plan.Request | None) -> P
 def _for_the_lab(
     command: str, options: list[str], request: plan.Request | None
 ) -> list[needs.Need]:
-    if command == "test" and options[:1] == ["units"]:
+    if request and request.is_quick:
         return []
     stages = plan.stages(request) if request else []
     words = [*options, *(word for stage in stages for job in stage.jobs.values() for word in job)]

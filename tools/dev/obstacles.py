@@ -18,7 +18,7 @@ from tools import cache, needs
 from . import git, plan
 
 # The sessions of nox that list the files with git, or read earlier commits.
-_SESSIONS_WITH_GIT = {"docs", "lint", "release", "repository", "update-test"}
+_SESSIONS_WITH_GIT = {"docs", "lint", "release", "update-test"}
 _MEGABYTE = 10**6
 
 
@@ -41,22 +41,22 @@ def of_the_system() -> str:
 
 def find(command: str, options: list[str], request: plan.Request | None) -> str:
     """Return a sentence that says why the command cannot work and what to do, or ""."""
-    boots = command == "demo" or (request is not None and plan.boots_a_guest(request))
+    boots = command == "demo" or (request is not None and request.boots_a_guest)
     return (
         (_of_the_guest() if boots else "")
         or _of_the_folder()
         or _of_git(command, options, request)
-        or _of_the_disk(_results(command, request, boots=boots))
+        or _of_the_disk(_results(command, boots=boots))
     )
 
 
 def _of_the_guest() -> str:
     if obstacle := needs.why_no_guest():
-        return f"{obstacle}; run all that works without it: ./dev test units"
+        return f"{obstacle}; run all that works without it: ./dev test"
     if obstacle := needs.why_no_mounts():
         return (
             f"the virtual machine and the images need mounts, and {obstacle}. Use sudo on a machine"
-            " or in a privileged container, or run all that works without: ./dev test units"
+            " or in a privileged container, or run all that works without: ./dev test"
         )
     return ""
 
@@ -71,17 +71,17 @@ def _of_git(command: str, options: list[str], request: plan.Request | None) -> s
     if request is None:
         uses_git = command == "nox" and not _SESSIONS_WITH_GIT.isdisjoint(options)
     else:
-        uses_git = plan.uses_git(request)
+        uses_git = not request.for_pytest
     if uses_git and not git.is_clone():
         return git.not_a_clone()
-    if request and plan.needs_history(request) and git.lacks_the_releases():
+    if request and uses_git and not request.is_quick and git.lacks_the_releases():
         return (
             "these tests read earlier releases, which this clone lacks; run: git fetch --unshallow"
         )
     return ""
 
 
-def _results(command: str, request: plan.Request | None, *, boots: bool) -> list[_Result]:
+def _results(command: str, *, boots: bool) -> list[_Result]:
     """Return what the command has to leave on the disk."""
     if command not in ("demo", "test"):
         return []
@@ -96,7 +96,7 @@ def _results(command: str, request: plan.Request | None, *, boots: bool) -> list
         results.append(_Result(Path("/usr"), f"bin/{needs.QEMU.name}", 150))
     results.append(_Result(home, "root-*", 1900))
     # A shard may need only the virtual machine.
-    if request is None or request.tier != "long":
+    if command == "demo":
         results.append(_Result(home, "buildah", 700))
         results.append(_Result(home, "recent/store/*", 300))
         if "KUBERNETES_BINARIES" not in os.environ:

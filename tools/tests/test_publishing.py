@@ -1,4 +1,4 @@
-"""What a tag releases, apart from the images: the shard `release` installs those."""
+"""What a tag releases, apart from the images: the shard `installations` installs those."""
 
 import hashlib
 import re
@@ -22,7 +22,7 @@ def packaged(name, folder, *architectures):
     package(f"{name}-{release.versions()[name]}", folder, LOCATIONS, architectures)
 
 
-@pytest.mark.long("arm64")
+@pytest.mark.release("arm64")
 def test_the_relay_gets_a_wheel_that_pypi_accepts_for_each_architecture(tmp_path):
     packaged("uinputrelay", tmp_path, "amd64", "arm64")
     names = [wheel.name for wheel in tmp_path.glob("wheels/*.whl")]
@@ -31,7 +31,6 @@ def test_the_relay_gets_a_wheel_that_pypi_accepts_for_each_architecture(tmp_path
         assert any(re.search(rf"manylinux_2_(5|17)_{machine}", name) for name in names)
 
 
-@pytest.mark.long("installs")
 def test_the_archive_for_krew_has_its_checksum_and_runs_without_other_packages(tmp_path):
     packaged("kubectl-bluetooth", tmp_path, "amd64")
     (platform,) = yaml.safe_load((tmp_path / "files/bluetooth.yaml").read_text())["spec"][

@@ -10,7 +10,7 @@ from harness.bluetooth.controllers import Modelled
 from harness.bluetooth.controllers.models import MODELS
 from harness.bluetooth.sweep import Recording, sweep
 
-pytestmark = [pytest.mark.lab, pytest.mark.long("drivers"), pytest.mark.timeout(120)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(120)]
 
 
 @pytest.mark.parametrize("name", MODELS)

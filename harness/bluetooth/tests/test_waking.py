@@ -94,7 +94,7 @@ async def test_a_gamepad_of_sony_is_never_refused(asleep, bluetoothctl, radio, n
     assert pad.refusals == 0
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 async def test_the_host_opens_hid_for_a_gamepad_that_was_refused(asleep, bluetoothctl, radio):
     pad = await asleep("xbox-one-s")
     radio.late_event = line.ENCRYPTION
@@ -156,7 +156,7 @@ async def test_a_slow_device_keeps_its_own_channels_although_the_host_opens_hid_
     assert "opens HID itself after all" in bluetoothd.daemon.output()
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 async def test_after_a_wake_without_input_bluetoothd_keeps_to_the_other_way(
     asleep, bluetoothctl, radio
 ):
@@ -197,7 +197,7 @@ async def test_gamepads_that_are_switched_on_together_return(asleep, bluetoothct
             await switch_off(bluetoothctl, pad)
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 async def test_bluetoothd_accepts_two_requests_that_it_reads_together(asleep, bluetoothd, radio):
     """Each gamepad asks late enough for the kernel, which queues its two channels."""
     pads = [await asleep("xbox-one-s", pause=1), await asleep("8bitdo", pause=1)]
@@ -228,7 +228,7 @@ async def send_away(bluetoothctl, pad, action):
 
 @pytest.mark.parametrize(
     "action",
-    ["block", pytest.param("distrust", marks=pytest.mark.quick), "remove", "disconnect"],
+    ["block", pytest.param("distrust", marks=pytest.mark.ci), "remove", "disconnect"],
 )
 async def test_the_host_opens_nothing_for_a_device_that_it_has_just_sent_away(
     asleep, bluetoothctl, bluetoothd, action

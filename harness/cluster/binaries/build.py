@@ -21,7 +21,6 @@ from pathlib import Path
 
 from harness.cluster.binaries import packaged, release
 from tools import cache
-from tools.dev.lab import NO_COMPILE
 from tools.progress import Log, Progress, time_left, to_stderr
 
 SOURCE = Path(__file__).parents[1] / "controlplane"
@@ -34,6 +33,8 @@ COMPONENTS = (
     "kubectl",
 )
 FOLDER_VARIABLE = "KUBERNETES_BINARIES"
+# If this variable is set, an older, packaged Kubernetes is taken instead of compiling one.
+NO_COMPILE = "KUBERNETES_WITHOUT_COMPILING"
 _PROGRAM = "kubernetes"
 _PACKAGED = f"controlplane-packaged-{packaged.RELEASE}"
 # Any version that go.mod accepts works.
@@ -101,7 +102,7 @@ def binaries(log: Log = to_stderr) -> Path:
     """Return the folder that contains an executable for each of `COMPONENTS`.
 
     Raises `BuildError` if the folder of KUBERNETES_BINARIES is incomplete, if there is no Go, or if
-    the build fails. If KUBERNETES_WITHOUT_COMPILING is set, as in the quick tier of the tests, the
+    the build fails. If KUBERNETES_WITHOUT_COMPILING is set, as in the demo and a plain pytest, the
     result comes from `soonest_binaries`.
     """
     return soonest_binaries(log) if os.environ.get(NO_COMPILE) else _newest_binaries(log)

@@ -1,8 +1,8 @@
 """Get Kubernetes from conda-forge and etcd from Debian, without installing either.
 
 That takes seconds, whereas compiling takes minutes. But conda-forge offers an older release than
-some tests need. The tests of the oldest supported release use it. The demo and `./dev test` also
-use it if the newest release would have to be compiled.
+some tests need. `./dev test` and the other tests of the oldest supported release use it. The demo
+also uses it if the newest release would have to be compiled.
 """
 
 from __future__ import annotations
@@ -42,9 +42,11 @@ def download_api_server(folder: Path, release: str) -> None:
 
 def _unpack_etcd(work: Path) -> None:
     """Download and unpack Debian's etcd package. Installing it would start a server."""
-    download = "apt-get download etcd-server"
+    # With its own package lists, apt needs neither root nor an `apt-get update` by the user.
+    (work / "partial").mkdir()
+    apt = 'apt-get -oDir::State::lists="$PWD" -oDir::Cache="$PWD" -oDebug::NoLocking=1'
     # The update also fails if only a vendor's repository is broken, so its status is ignored.
-    script = f"{download} || {{ apt-get update; {download}; }} && dpkg-deb --extract *.deb ."
+    script = f"{apt} update; {apt} download etcd-server && dpkg-deb --extract *.deb ."
     done = subprocess.run(["sh", "-c", script], cwd=work, capture_output=True, text=True)
     if done.returncode:
         raise UnavailableError(f"cannot download the package etcd-server: {done.stderr.strip()}")

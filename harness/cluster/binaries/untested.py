@@ -1,9 +1,6 @@
-"""Write to a file what `./dev test` leaves untested if it had to take the packaged Kubernetes."""
+"""Say what a plain `pytest` leaves untested if it had to take the packaged Kubernetes."""
 
 from __future__ import annotations
-
-import sys
-from pathlib import Path
 
 from harness.cluster.binaries import build, packaged
 
@@ -20,7 +17,3 @@ To compile the newest release, which all later runs then use: ./dev nox -s kuber
 def text() -> str:
     """Return a text on what the older Kubernetes leaves untested, or "" if the newest was used."""
     return "" if build.has_newest() else _TEXT
-
-
-if __name__ == "__main__":
-    Path(sys.argv[1]).write_text(text())

@@ -18,7 +18,6 @@ import pytest
 from harness.cluster import plugin
 from harness.cluster.binaries import build, packaged, release, untested
 from harness.cluster.binaries.release import Archive, UnavailableError
-from tools.dev.lab import NO_COMPILE
 from tools.progress import Progress
 
 SCRIPT = b"#!/bin/sh\necho etcd 3.7\n"
@@ -166,7 +165,7 @@ def available(tmp_path: Path, address: str, monkeypatch: pytest.MonkeyPatch):
 
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
     monkeypatch.delenv("KUBERNETES_BINARIES", raising=False)
-    monkeypatch.delenv(NO_COMPILE, raising=False)
+    monkeypatch.delenv(build.NO_COMPILE, raising=False)
     monkeypatch.setattr(
         build, "compile_into", lambda folder, _: (folder / "etcd").write_text("compiled")
     )
@@ -190,22 +189,20 @@ def test_the_demo_takes_the_release_of_the_tests_once_they_have_built_it(availab
     assert build.binaries() == build.soonest_binaries() != older
 
 
-def test_the_quick_tier_compiles_nothing_and_says_what_that_leaves_untested(available, monkeypatch):
+def test_a_run_that_compiles_nothing_says_what_that_leaves_untested(available, monkeypatch):
     available(official=False, conda=True)
-    monkeypatch.setenv(NO_COMPILE, "1")
+    monkeypatch.setenv(build.NO_COMPILE, "1")
     assert (build.binaries() / "etcd").read_text() == "packaged"
     assert untested.text().endswith("./dev nox -s kubernetes\n")
 
-    monkeypatch.delenv(NO_COMPILE)
+    monkeypatch.delenv(build.NO_COMPILE)
     newest = build.binaries()
-    monkeypatch.setenv(NO_COMPILE, "1")
+    monkeypatch.setenv(build.NO_COMPILE, "1")
     assert (build.binaries(), untested.text()) == (newest, "")
 
 
 @pytest.mark.parametrize(("session", "taken"), [(None, "packaged"), ("api", "compiled")])
-def test_a_plain_pytest_compiles_as_little_as_the_quick_tier(
-    available, monkeypatch, session, taken
-):
+def test_a_plain_pytest_compiles_nothing(available, monkeypatch, session, taken):
     available(official=False, conda=True)
     monkeypatch.setattr(os, "environ", os.environ.copy())
     os.environ.pop("NOX_CURRENT_SESSION", None)

@@ -36,7 +36,7 @@ def test_the_guest_has_the_time_of_the_host() -> None:
     assert abs(time.time() - newest) < 600
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_the_guest_runs_the_bluetoothd_of_the_products_image() -> None:
     if platform.freedesktop_os_release()["VERSION_CODENAME"] == "bookworm":
         pytest.skip("this root file system exists to test the bluetoothd of Debian 12")

@@ -16,7 +16,9 @@ import os, subprocess, sys, threading
 from pathlib import Path
 from harness.vm import accelerator, guest_pytest, machines, reports, root
 from harness.vm.recipe import RECIPES
+from tools.dev.shards import shards
 
+shards()["kernel"].folders.extend(path.name for path in Path(__file__).parent.glob("test_*.py"))
 pytest_plugins = ["harness.tiers", "harness.vm.plugin"]
 HERE = Path(__file__).parent
 DIED = threading.Event()
@@ -78,7 +80,8 @@ INI = """
 markers =
     lab: in the guest
     cluster: in the guest
-    long: in a shard
+    release: in a shard of the release
+    ci: in the shard main-path
     qemu: not under User-Mode Linux
 asyncio_mode = auto
 asyncio_default_fixture_loop_scope = function
@@ -193,9 +196,9 @@ def test_the_option_lab_root_selects_the_root_file_system(
 
 
 @pytest.mark.timeout(60)
-def test_the_tests_of_the_tier_quick_get_the_guest_from_debian_13(run: pytest.Pytester) -> None:
-    run.makepyfile("import pytest\n@pytest.mark.lab\n@pytest.mark.quick\ndef test_it(): ...")
-    run.runpytest_subprocess("-omarkers=lab\nquick").assert_outcomes(passed=1)
+def test_the_tests_of_the_main_path_get_the_guest_from_debian_13(run: pytest.Pytester) -> None:
+    run.makepyfile("import pytest\n@pytest.mark.lab\n@pytest.mark.ci\ndef test_it(): ...")
+    run.runpytest_subprocess().assert_outcomes(passed=1)
     assert (run.path / "booted").read_text() == "trixie"
 
 
@@ -272,8 +275,8 @@ def test_with_a_console():
     ("options", "passed", "under_uml"),
     [
         ([], 2, False),
-        (["--qemu-tests=only"], 1, False),
-        (["--qemu-tests=without"], 1, True),
+        (["--shard=only-qemu"], 1, False),
+        (["--shard=kernel"], 1, True),
         (["-k", "anywhere"], 1, True),
         (["-k", "anywhere", "--lab-root=linux-5.10"], 1, False),
     ],
@@ -290,9 +293,11 @@ def test_a_test_that_needs_qemu_gets_it_although_user_mode_linux_was_chosen(
 
 @pytest.mark.ci
 def test_a_shard_fails_on_another_kernel_than_the_one_that_it_is_about(run):
-    marks = '@pytest.mark.lab\n@pytest.mark.long("old-kernel")'
+    marks = '@pytest.mark.lab\n@pytest.mark.release("old-kernel")'
     run.makepyfile(f"import pytest\n{marks}\ndef test_x(): ...")
-    run.runpytest_subprocess("--tier=old-kernel", "--lab-root=linux-5.10").assert_outcomes(passed=1)
-    result = run.runpytest_subprocess("--tier=old-kernel")
+    run.runpytest_subprocess("--shard=old-kernel", "--lab-root=linux-5.10").assert_outcomes(
+        passed=1
+    )
+    result = run.runpytest_subprocess("--shard=old-kernel")
     assert result.ret == pytest.ExitCode.TESTS_FAILED
     result.stdout.fnmatch_lines(["*old-kernel tests kernel 5.10, but 7.2.12 is running*"])

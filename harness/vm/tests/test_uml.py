@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import io
 import os
+from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
@@ -31,14 +32,14 @@ def test_the_kernel_can_write_only_to_the_results_and_to_a_lasting_disk(monkeypa
     assert "--bounding-set=-all,+dac_override,+chown,+fowner" in command
 
 
-@pytest.mark.skipif(len(os.sched_getaffinity(0)) < 2, reason="needs two processors")
-def test_two_guests_get_different_processors(monkeypatch):
+def test_a_guest_gets_the_processor_that_the_fewest_others_use(monkeypatch):
     # Real guests of this machine must not take part.
     monkeypatch.setattr(uml, "_RESERVATION", f"test-{os.getpid()}")
-    with uml._free_processor() as first, uml._free_processor() as second:
-        assert first != second
-    with uml._free_processor() as third:
-        assert third == first
+    monkeypatch.setattr(os, "sched_getaffinity", lambda _: {4, 7})
+    with ExitStack() as guests:
+        assert [guests.enter_context(uml._free_processor()) for _ in range(4)] == [4, 7, 4, 7]
+    with uml._free_processor() as later:
+        assert later == 4
 
 
 def test_a_program_of_the_host_ends_with_its_child_processes(tmp_path):

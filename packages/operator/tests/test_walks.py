@@ -76,19 +76,25 @@ def first_seed() -> int:
     return random.getrandbits(32) if done.returncode else int(done.stdout[:8], 16)
 
 
-@pytest.mark.long("walks")
+COUNTS = [
+    pytest.param(30, marks=pytest.mark.ci),
+    pytest.param(WALKS, marks=pytest.mark.release("large-numbers"), id="many"),
+]
+
+
 @pytest.mark.timeout(30 * WALKS)
-def test_many_walks_lose_nothing(walk, capsys: pytest.CaptureFixture[str]) -> None:
+@pytest.mark.parametrize("count", COUNTS)
+def test_many_walks_lose_nothing(walk, capsys: pytest.CaptureFixture[str], count: int) -> None:
     first = first_seed()
     with capsys.disabled():
-        print(f"\n{WALKS} walks with the seeds {first} to {first + WALKS - 1}")
-    for seed in range(first, first + WALKS):
+        print(f"\n{count} walks with the seeds {first} to {first + count - 1}")
+    for seed in range(first, first + count):
         walk(seed)
 
 
-@pytest.mark.long("walks")
 @pytest.mark.timeout(30 * WALKS)
-def test_many_walks_lend_only_what_is_permitted(walk) -> None:
+@pytest.mark.parametrize("count", COUNTS)
+def test_many_walks_lend_only_what_is_permitted(walk, count: int) -> None:
     first = first_seed()
-    for seed in range(first, first + max(WALKS // 4, 1)):
+    for seed in range(first, first + max(count // 4, 1)):
         walk(seed, GuestWalk)

@@ -44,7 +44,7 @@ async def test_a_keyboard_with_a_private_address_is_paired_again_after_a_reset(
         await until_reason(client, adapter, identity, Reason.DISCONNECTED_BY_DEVICE)
 
 
-@pytest.mark.long("old-kernel")
+@pytest.mark.release("old-kernel")
 @pytest.mark.parametrize("peer", ["private"])
 async def test_a_later_window_finds_a_private_keyboard_whose_old_bond_is_already_removed(
     client, adapter, private, peer

@@ -7,7 +7,7 @@ from bluezclient import Address
 
 from .test_pairing import TIMEOUT
 
-pytestmark = [pytest.mark.lab, pytest.mark.long("old-kernel")]
+pytestmark = [pytest.mark.lab, pytest.mark.release("old-kernel")]
 
 
 @pytest.mark.parametrize("answers", [True, False])

@@ -20,7 +20,7 @@ from .rows import ROWS, Row
 from .server import ApiClient
 from .test_objects_oracle import _stored, differences, own_verdict, server_verdict
 
-pytestmark = [pytest.mark.oracles, pytest.mark.long("oracles"), pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.oracles, pytest.mark.release("oracles"), pytest.mark.timeout(1800)]
 _SEED = 20_260_803
 _COUNT = 400
 

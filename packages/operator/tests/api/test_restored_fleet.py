@@ -9,7 +9,7 @@ from bluetooth_operator.kinds.resources import ADAPTERS, PERIPHERALS
 from draplugin.kube import SECRETS
 
 from harness.cluster import controlplane
-from harness.cluster.plugin import chosen
+from harness.cluster.plugin import binaries
 from harness.scenario.system import install
 from tools.manifests import CRDS
 
@@ -26,7 +26,7 @@ s = test_fleet.s
 @pytest.fixture(scope="module")
 def control_plane(pytestconfig):
     """Not the shared one, whose other tests must not see it go back."""
-    with controlplane.start(**chosen(pytestconfig)) as running:
+    with controlplane.start(binaries=binaries(pytestconfig)) as running:
         yield running
 
 

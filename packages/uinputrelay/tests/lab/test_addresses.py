@@ -18,7 +18,7 @@ SELECT = select_by_address
 pytestmark = pytest.mark.lab
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_a_gamepad_that_claims_the_address_of_another_device_is_mirrored_as_itself(
     bench: Bench, emulate: Emulate
 ) -> None:

@@ -13,7 +13,7 @@ pytestmark = pytest.mark.lab
 TRIGGER, RX = 2, 3
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_a_change_below_half_the_fuzz_is_dropped_and_one_below_the_fuzz_is_smoothed(
     bench: Bench, plug: Plug, read: Read
 ) -> None:
@@ -113,7 +113,7 @@ def test_readers_of_the_mirror_see_the_desired_flat_and_no_fuzz(
     assert read(node.path or "").absinfo(RX) == gamepad().absinfo[RX]
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_a_position_within_the_flat_is_reported_as_the_centre_if_the_axis_rests_there(
     bench: Bench, plug: Plug, read: Read
 ) -> None:

@@ -92,7 +92,7 @@ async def test_the_host_receives_nothing_while_the_relay_is_killed(
     assert host.events() == []
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 async def test_a_reader_misses_nothing_while_another_relay_takes_over(
     relay: Relay, start_relay: Callable[[], Relay], read: Read, emulate: Emulate
 ) -> None:

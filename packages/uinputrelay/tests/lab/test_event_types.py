@@ -27,7 +27,7 @@ KEYS = frozenset({codes.EV_KEY})
 REMOTE = keyboard_and_mouse()
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_a_node_with_only_keys_desired_forwards_no_motion(
     bench: Bench, plug: Plug, read: Read
 ) -> None:

@@ -38,7 +38,7 @@ ALONE = replace(desired(gamepad()), exclusive=True)
 UNCLAIMED = replace(desired(gamepad(), types=NOTHING), exclusive=True)
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_only_the_mirror_receives_the_events(bench: Bench, plug: Plug, read: Read) -> None:
     source = plug(gamepad())
     host = read(source.path)

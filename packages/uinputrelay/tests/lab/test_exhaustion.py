@@ -82,7 +82,10 @@ def test_a_client_that_never_lists_them_gets_a_limited_number_of_mirrors(
 
 @pytest.mark.parametrize(
     "reconnects",
-    [60, pytest.param(2000, marks=(pytest.mark.long("reconnects"), pytest.mark.timeout(1800)))],
+    [
+        200,
+        pytest.param(2000, marks=(pytest.mark.release("large-numbers"), pytest.mark.timeout(1800))),
+    ],
 )
 def test_many_reconnects_leave_no_open_file_and_no_thread(
     bench: Bench, plug: Plug, reconnects: int

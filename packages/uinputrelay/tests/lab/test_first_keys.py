@@ -53,7 +53,7 @@ def test_a_known_node_is_grabbed_before_udev_even_while_a_key_is_down(bench, plu
     assert not is_announced(source)
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_a_device_waits_for_udev_while_one_of_its_nodes_has_no_mirror_yet(bench, plug, stop_udev):
     def has(mirrors, *, waiting):
         def condition(observed):

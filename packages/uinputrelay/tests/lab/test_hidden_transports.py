@@ -65,7 +65,7 @@ async def test_a_device_of_a_radio_is_hidden_from_its_first_event(
     assert all(hidden.values()), hidden
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("uniq", "phys", "is_hidden"),
     [

@@ -46,7 +46,7 @@ def handlers(path: str) -> set[str]:
     return set(re.findall(r"\S+", found.partition("Handlers=")[2].partition("\n")[0])) - {event}
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 @pytest.mark.qemu("the virtual console")
 def test_only_readers_receive_the_keys_of_a_claimed_keyboard(
     bench: Bench, plug: Plug, read: Read, terminal: int

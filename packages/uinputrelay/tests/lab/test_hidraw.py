@@ -185,7 +185,7 @@ def test_a_program_keeps_its_device_and_its_effects_over_a_sleep(bench, model, p
     assert not any(any(shown_by([report]).motors) for report in pad.outputs)
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_a_program_that_opens_the_device_does_not_wait_for_the_next_repetition(
     model, pad, state, monkeypatch
 ):
@@ -221,7 +221,7 @@ def wait_for_rest(program, model):
     )
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 @BOTH
 def test_no_report_number_reaches_the_gamepad_or_shows_the_radio(bench, model, pad, program):
     bench.until(lambda _: any(node.snapshot.features for node in bench.nodes()), "the copies")
@@ -261,7 +261,7 @@ def test_a_program_that_starts_during_a_sleep_gets_the_stored_copies(
     later.close()
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 @BOTH
 def test_the_end_of_a_reservation_resets_the_gamepad_and_replaces_the_device(
     bench, pad, peripheral, state, program
@@ -325,7 +325,7 @@ def test_the_gamepad_gets_at_most_a_hundred_reports_a_second(bench, pad, program
     assert len(pad.outputs) - before <= 100 * (time.monotonic() - start) + 1 + from_the_driver
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_a_program_that_floods_the_kernels_log_loses_its_device_and_harms_no_other(
     bench, model, stack, pad, peripheral, state, program
 ):
@@ -383,7 +383,7 @@ def hidraw_numbers():
     return {int(path.name.removeprefix("hidraw")) for path in Path("/sys/class/hidraw").iterdir()}
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_a_real_device_that_appears_during_the_creation_is_not_taken_for_the_mirror(
     bench, peripheral, emulate, monkeypatch
 ):
@@ -403,7 +403,7 @@ def test_a_real_device_that_appears_during_the_creation_is_not_taken_for_the_mir
     assert hidraw_numbers() == before | {32, 33}
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_no_device_gets_the_number_of_a_container_after_the_relay_was_lost(
     bench, model, stack, pad, peripheral, state, program, emulate
 ):

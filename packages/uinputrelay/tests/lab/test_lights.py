@@ -24,7 +24,7 @@ def _shows(pad, expected):
     return lambda *_: (pad.shown.leds, pad.shown.color) == expected
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_lights_are_set_at_each_connection_and_restored_at_the_end(bench, emulate):
     bench.apply(replace(PLAIN, lights=Lights(2, "#ff0040")))
     first = Pad()

@@ -33,7 +33,7 @@ def _frames(events: list[Event]) -> list[list[Event]]:
     return [list(group) for is_end, group in groups if not is_end]
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_after_an_overflow_the_mirror_has_the_state_of_the_device(
     bench: Bench, plug: Plug, read: Read
 ) -> None:

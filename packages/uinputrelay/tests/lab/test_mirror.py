@@ -59,7 +59,7 @@ RUMBLING = replace(gamepad(), types={**gamepad().types, codes.EV_FF: (80, 81, 96
 @pytest.mark.parametrize(
     "snapshot", [gamepad(), RUMBLING, keyboard_and_mouse("Fernbedienung ü", repeats=True)]
 )
-@pytest.mark.quick
+@pytest.mark.ci
 def test_a_mirror_has_the_same_snapshot(bench: Bench, read: Read, snapshot: Snapshot) -> None:
     bench.apply(desired(snapshot))
     mirrored = read(bench.nodes()[0].path or "").snapshot()

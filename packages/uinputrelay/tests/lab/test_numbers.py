@@ -42,7 +42,7 @@ def _numbers(bench: Bench) -> dict[str, int]:
     return {number.address: number.minor for number in _reserved(bench)}
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_each_gamepad_has_its_number_after_a_restart_in_another_order(
     bench: Bench, plug: Plug, read: Read
 ) -> None:

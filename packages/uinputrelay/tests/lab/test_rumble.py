@@ -88,7 +88,7 @@ def game(bench, pad, start_game):
     return start_game(bench.nodes()[0].path)
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_upload_play_update_gain_stop_and_erase_reach_the_motors(pad, game):
     number = game.upload(FULL, HALF)
     steps = [

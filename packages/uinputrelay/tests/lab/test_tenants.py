@@ -74,7 +74,7 @@ def _wait_for_hang_up(fd: int) -> None:
     assert poll.poll(TIMEOUT * 1000) == [(fd, select.POLLERR | select.POLLHUP)]
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_after_the_last_claim_a_new_mirror_replaces_the_old_one(
     bench: Bench, plug: Plug, read: Read, in_container: InContainer
 ) -> None:

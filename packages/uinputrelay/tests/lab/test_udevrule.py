@@ -36,7 +36,7 @@ def _mirror_database(phys: str) -> tuple[list[str], int]:
     return found
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_the_power_key_of_a_mirror_is_hidden_from_logind_and_the_desktop(
     udev_rule: UdevRule,
 ) -> None:

@@ -32,7 +32,7 @@ REMOTE = keyboard_and_mouse()
 PRESS = [key(codes.KEY_UNKNOWN, 1), SYN, key(codes.KEY_UNKNOWN, 0), SYN]
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_a_device_that_slept_gets_one_press_before_its_first_event(
     bench: Bench, plug: Plug, read: Read
 ) -> None:

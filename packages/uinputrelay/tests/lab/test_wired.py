@@ -112,7 +112,7 @@ def test_a_link_that_the_kernel_has_refused_is_used_when_the_cable_is_pulled(
     tap(bench, pad, read(gamepad_mirror(bench).path))
 
 
-@pytest.mark.quick
+@pytest.mark.ci
 def test_a_cable_delivers_nothing_unless_it_is_allowed(bench, model, link, peripheral, read):
     link.close()
     bench.wait_disconnected()

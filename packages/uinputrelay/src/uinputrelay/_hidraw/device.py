@@ -41,7 +41,7 @@ _BUS_VIRTUAL = 0x06
 # would take a Sony device there, and refuse it as a duplicate. The kernel compares all 32 bits of
 # the vendor id, so with bit 16 set the device goes to hid-generic. hidapi reads the id with "%hx"
 # (linux/hid.c, parse_uevent_info), which keeps 16 bits, so SDL sees Sony.
-# tests/contract/test_whole_controller.py checks that with SDL 2 and 3.
+# tests/contract/pods/test_whole_controller.py checks that with SDL 2 and 3.
 _WIDE_SONY = 0x10000 | SONY
 # A gamepad with one input and one output report of 77 bytes. It has only vendor-defined fields, so
 # the kernel creates no input device for it. The report id goes between the two parts.

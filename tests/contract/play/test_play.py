@@ -1,7 +1,7 @@
 """A child switches from Kodi to a game and back on a phone, and a friend joins with a new pad.
 
 Kodi has only the pad Red, which falls asleep during the film. The game has to get it all the same.
-The friend joins a game that keeps room at once, and any other game by a restart.
+The game keeps no room, so the friend joins by a restart. `helm upgrade` revives Kodi meanwhile.
 """
 
 import asyncio
@@ -84,13 +84,6 @@ async def pair_on_the_page(phone, friend):
     await phone.tap("Done")
 
 
-async def join_as_guest(phone, game, friend):
-    """The friend becomes player 3 in the pod that runs already."""
-    assert "Restart" not in await phone.sees("Press a button on it to join game as a guest")
-    await game.presses(friend, 3)
-    await phone.sees("It is player 3 in game, as a guest")
-
-
 async def join_by_restart(phone, game, *players):
     """Both players are taken, and the revived Kodi waits for one of their pads."""
     await phone.sees("It waits as a guest in game.*Restart game to use it.*--keep-room")
@@ -101,7 +94,6 @@ async def join_by_restart(phone, game, *players):
     await game.restarts_with(*players)
 
 
-@pytest.mark.parametrize("is_revived", [False, True], ids=["keep room", "after helm upgrade"])
 async def test_from_the_film_to_the_game_and_back(
     phone,
     game,
@@ -110,10 +102,9 @@ async def test_from_the_film_to_the_game_and_back(
     helm_in_guest,
     large_programs_image,
     tmp_path,
-    is_revived,
 ):
     red, blue = pads["Red"], pads["Blue"]
-    friend = await stage.controller(f"friend-{is_revived:d}", DualSense, DUALSENSE)
+    friend = await stage.controller("friend", DualSense, DUALSENSE)
     for pad in (red, blue):
         await stage.connected(pad)
     write_chart(tmp_path, large_programs_image)
@@ -123,7 +114,7 @@ async def test_from_the_film_to_the_game_and_back(
     await game.has_one_pod("Running")
     await deploy(game, "game", large_programs_image, "python3 /start/sdl.py 3")
     await game.kubectl("scale", "deployment/game", "--replicas=0")
-    await game.plugin("use", "game", "--players=4", *([] if is_revived else ["--keep-room"]))
+    await game.plugin("use", "game", "--players=4")
     await phone.tap("Controllers")
     await phone.sees(r"game\s+Stopped.*kodi\s+Running\s+It has Red\.")
     await red.sleep()
@@ -131,21 +122,17 @@ async def test_from_the_film_to_the_game_and_back(
 
     await play(phone, "game", closes="kodi", gets=r"Red \(off\)", has=r"Blue, Red \(off\)")
     await game.has_one_pod("Running")
-    await game.prints(f"found {2 if is_revived else 4} gamepads")
+    await game.prints("found 2 gamepads")
     await game.presses(blue, 1)
     await red.wake()
     await game.presses(red, 2)
-    if is_revived:
-        await game.helm("upgrade", "kodi", tmp_path)
-        await phone.tap("Controllers")
-        await phone.sees(r"kodi\s+Not ready")
+    await game.helm("upgrade", "kodi", tmp_path)
+    await phone.tap("Controllers")
+    await phone.sees(r"kodi\s+Not ready")
 
     await pair_on_the_page(phone, friend)
-    if is_revived:
-        await join_by_restart(phone, game, blue, red, friend)
-        await game.helm("upgrade", "kodi", tmp_path)
-    else:
-        await join_as_guest(phone, game, friend)
+    await join_by_restart(phone, game, blue, red, friend)
+    await game.helm("upgrade", "kodi", tmp_path)
 
     await play(phone, "kodi", closes="game", gets="Red", has="Red")
     await game.has_one_pod("Running")

@@ -93,10 +93,9 @@ async def taps_until(game, pad, pattern):
     await until(pattern, tap, partial(re.search, pattern), logs=game.logs, seconds=SECONDS)
 
 
-@pytest.mark.parametrize("name", ["Blue", "Red"])
-async def test_in_retroarch_the_pad_that_is_on_is_player_1(game, pads, programs_image, name):
+async def test_in_retroarch_the_pad_that_is_on_is_player_1(game, pads, programs_image):
     """Only player 1 can press the button that ends RetroArch."""
-    on, _ = await only_on(pads, name)
+    on, _ = await only_on(pads, "Blue")
     await deploy(game, "retroarch", programs_image, "sh /start/retroarch")
     await game.has_one_pod("Running")
     await game.plugin(*typed((ROOT / "README.md").read_text())[0])

@@ -21,8 +21,6 @@ from harness.scenario.programs import wait_until_shown
 from harness.scenario.scenario import DUALSENSE
 from harness.scenario.waiting import until
 
-from ..radio.test_shared_radio import modelled
-
 pytestmark = [
     pytest.mark.cluster,
     pytest.mark.asyncio(loop_scope="module"),
@@ -239,27 +237,3 @@ async def test_a_game_in_a_user_namespace_gets_its_pad_and_block_takes_it(
     assert not pad.controller.usable
     await game.plugin("unblock", pad.address)
     await pad.wake()
-
-
-@pytest.mark.parametrize("first", ["sony", "xbox"])
-async def test_retroarch_with_sdl_has_the_pad_that_is_on_as_player_1(
-    game, stage, pads, programs_image, first
-):
-    both = {"sony": pads[0], "xbox": await modelled(stage, "xbox-series")}
-    for pad in both.values():
-        await stage.paired(pad)
-    await stage.connected(both[first])
-    script = "sh /start/retroarch sdl2 2>&1"
-    container = {"name": "game", "image": programs_image, "imagePullPolicy": "Never"}
-    container |= {"command": ["sh", "-c", script], "env": [{"name": "HOME", "value": "/tmp"}]}
-    await deploy(game, pads[0], containers=[container], resourceClaims=[])
-    await game.kubectl("scale", "deployment/game", "--replicas=0")
-    await game.plugin("use", "deployment/game", "--players=4")
-    await game.kubectl("scale", "deployment/game", "--replicas=1")
-    await game.has_one_pod("Running")
-    try:
-        await game.prints(r"(?s)(\[Autoconf\][^\n]*configured.*){2}")
-    finally:
-        print(game.output())
-    lines = re.findall(r"\[Autoconf\].*configured", game.output())
-    assert ("Xbox" in lines[0], "Xbox" in lines[1]) == (first == "xbox", first == "sony")

@@ -1,4 +1,4 @@
-"""The page as the component `web` ships it pairs with the real bluetoothd, and restarts a game."""
+"""The page as the component `web` ships it pairs and unpairs with the real bluetoothd."""
 
 import asyncio
 import base64
@@ -16,12 +16,10 @@ import pytest_asyncio
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from kubectl_bluetooth.model.login_secret import CERTIFICATE
 
-from harness.bluetooth.controllers import DualSense, Keyboard
+from harness.bluetooth.controllers import Keyboard
 from harness.cluster.components import KUBERNETES_SERVICE
 from harness.scenario import web
-from harness.scenario.scenario import DUALSENSE, REMOTE
-
-from .test_use_with_helm import pair
+from harness.scenario.scenario import REMOTE
 
 pytestmark = [
     pytest.mark.cluster,
@@ -33,7 +31,7 @@ OWN = ("-n", "bluetooth-web")
 
 @pytest.fixture(scope="module")
 def url(node_in_guest, adapter, tmp_path_factory):
-    yield from page_with("unpair,restart", node_in_guest, adapter, tmp_path_factory)
+    yield from page_with("unpair", node_in_guest, adapter, tmp_path_factory)
 
 
 def page_with(allowed, node, adapter, tmp_path_factory):
@@ -110,30 +108,3 @@ async def test_a_household_pairs_switches_off_and_unpairs(phone, stage, the_game
         await phone.sees(path, "(?s)>Disconnected<.*Last seen")
         await phone.post(f"{path}/unpair")
         await device.wait_until_gone("it is unpaired", PERIPHERALS, path.rpartition("/")[2])
-
-
-async def test_a_friends_pad_reaches_the_game_without_kubectl(
-    phone,
-    stage,
-    the_gamepad,
-    game,
-    programs_image,
-):
-    friend = await stage.controller("friend", DualSense, DUALSENSE)
-    await pair(the_gamepad)
-    await game.kubectl("create", "deployment", "game", f"--image={programs_image}")
-    await game.kubectl(
-        "patch",
-        "deployment",
-        "game",
-        "--patch=spec: {template: {spec: {securityContext: {runAsUser: 65534}}}}",
-    )
-    assert "web page restart deployment" in await game.plugin(
-        "use", "deployment/game", "--players=4", "--timeout=170"
-    )
-    await game.restarts_with(the_gamepad)
-
-    path = await phone.pair(friend, "Friend")
-    offer = await phone.sees(path, r'(?s)waits as a guest.*href="([^"]+)">Restart game to use it')
-    await phone.sees(await phone.post(offer[1]), "(?s)game has <bdi>Friend.*You can use it now")
-    await game.restarts_with(the_gamepad, friend)

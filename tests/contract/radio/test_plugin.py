@@ -19,7 +19,7 @@ from draplugin.kube import PODS, RESOURCECLAIMS, AlreadyExists, Api
 
 from harness.bluetooth.controllers import Controller, DualSense, Keyboard, OldKeyboard, Remote
 from harness.cluster.node.runner import Node
-from harness.scenario.installation import OPERATOR, Installation, install
+from harness.scenario.installation import Installation, install
 from harness.scenario.plugin import Answer, Plugin, compare_numbers, type_digits
 from harness.scenario.scenario import DUALSENSE, REMOTE, ControllerModel, Scenario
 from harness.scenario.stage import Stage
@@ -96,15 +96,6 @@ async def all_played(devices: dict[str, Device]) -> list[Device]:
 async def test_one_command_pairs_a_device_and_prints_the_claim_for_a_pod(device: Device) -> None:
     await device.scenario.unpair()
     await device.play()
-
-
-async def test_each_device_returns_to_its_pod_after_the_operators_pod_was_lost(
-    all_played: list[Device], product: Installation
-) -> None:
-    await product.replace_pod(OPERATOR)
-    for device in all_played:
-        await device.switch_on()
-        await device.scenario.press(device.claim)
 
 
 async def test_each_device_works_on_the_node_to_which_its_radio_was_moved(

@@ -16,6 +16,8 @@ from pathlib import Path
 
 _DIGITS = 16
 _RECENT = 6
+# The entries that this process keeps from being deleted -> the descriptor that holds the lock.
+_reserved: dict[Path, int] = {}
 
 
 def home() -> Path:
@@ -64,11 +66,19 @@ def entry(name: str, make: Callable[[Path], None], folder: Path | None = None) -
     return final
 
 
-def recent_entry(kind: str, digits: str, make: Callable[[Path], None]) -> Path:
+def recent_entry(
+    kind: str,
+    digits: str,
+    make: Callable[[Path], None],
+    *,
+    keep: int = _RECENT,
+    reserve: bool = False,
+) -> Path:
     """Return the cache folder for the hash `digits`; call `make` to fill it if it does not exist.
 
-    Use this instead of `entry` for results that change with each edit. Only the six most recently
-    used entries of each `kind` are kept.
+    Use this instead of `entry` for results that change with each edit. Only the `keep` most recently
+    used entries of each `kind` are kept. With `reserve`, the entry is also kept for as long as this
+    process runs.
     """
     folder = home() / "recent" / kind
     folder.mkdir(parents=True, exist_ok=True)
@@ -77,10 +87,25 @@ def recent_entry(kind: str, digits: str, make: Callable[[Path], None]) -> Path:
         if not final.is_dir():
             _make_entry(final, make)
         os.utime(final)
+        if reserve and final not in _reserved:
+            _reserved[final] = os.open(final, os.O_RDONLY)
+            fcntl.flock(_reserved[final], fcntl.LOCK_SH)
         by_use = sorted(folder.glob("[!.]*"), key=lambda path: path.stat().st_mtime_ns)
-        for old in by_use[:-_RECENT]:
-            shutil.rmtree(old)
+        for old in by_use[:-keep]:
+            if not _is_reserved(old):
+                shutil.rmtree(old)
     return final
+
+
+def _is_reserved(folder: Path) -> bool:
+    descriptor = os.open(folder, os.O_RDONLY)
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        return True
+    finally:
+        os.close(descriptor)
+    return False
 
 
 def _make_entry(final: Path, make: Callable[[Path], None]) -> None:

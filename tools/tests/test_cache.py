@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import os
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -45,12 +47,34 @@ def test_only_the_last_used_entries_of_a_kind_stay(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
-    monkeypatch.setattr(cache, "_RECENT", 2)
     other = cache.recent_entry("other", "a", lambda _: None)
     made = []
     for seconds, digits in enumerate("abac"):
-        last = cache.recent_entry("image", digits, made.append)
+        last = cache.recent_entry("image", digits, made.append, keep=2)
         os.utime(last, (seconds, seconds))
     assert sorted(path.name for path in last.parent.glob("[!.]*")) == ["a", "c"]
     assert len(made) == 3
     assert other.is_dir()
+
+
+def test_a_reserved_entry_stays_until_its_process_ends(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+    script = (
+        "import sys; from tools import cache; "
+        "print(cache.recent_entry('disk', 'a', id, reserve=True), flush=True); sys.stdin.read()"
+    )
+    with subprocess.Popen(
+        [sys.executable, "-c", script],
+        cwd=Path(cache.__file__).parents[1],
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        text=True,
+    ) as user:
+        reserved = Path(user.stdout.readline().strip())
+        os.utime(reserved, (0, 0))
+        cache.recent_entry("disk", "b", lambda _: None, keep=1)
+        assert reserved.is_dir()
+    cache.recent_entry("disk", "b", lambda _: None, keep=1)
+    assert not reserved.exists()

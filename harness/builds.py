@@ -57,7 +57,7 @@ def _builds(root_name: str) -> dict[str, _Build]:
             name: _Build(f"the image {name}", partial(images.archive, name))
             for name in images.names()
         },
-        _DISK: _Build("the disk of images", lambda: plugin.image_disk(root.build(root_name).tree)),
+        _DISK: _Build("the disk of images", lambda: plugin.image_disks(root.build(root_name).tree)),
     }
 
 

@@ -45,9 +45,9 @@ _ACCOUNT_TIMEOUT = 60.0
 _RUNNING = pytest.StashKey["ControlPlane"]()
 
 
-def image_disk(tree: Path, more: Sequence[Path] = ()) -> Disk:
-    """Return a disk for containerd with the product's images, the test pods' images and `more`."""
-    return store.disk(tree, [images.build(tree) / "images.tar", *product_images.archives(), *more])
+def image_disks(tree: Path, more: Sequence[Path] = ()) -> tuple[Disk, ...]:
+    """Return containerd's disks with the product's images, the test pods' images and `more`."""
+    return store.disks(tree, [images.build(tree) / "images.tar", *product_images.archives()], more)
 
 
 def prepare_guest(
@@ -72,8 +72,8 @@ def prepare_guest(
     if earlier_release:
         folders[str(EARLIER_FOLDER)] = earlier_release
         archives += sorted(earlier_release.glob("*.tar"))
-    disk = image_disk(tree, archives)
-    return GuestPreparation({"CLUSTER_LOGS": f"{results}/node"}, folders, (disk,))
+    disks = image_disks(tree, archives)
+    return GuestPreparation({"CLUSTER_LOGS": f"{results}/node"}, folders, disks)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

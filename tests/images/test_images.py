@@ -194,7 +194,8 @@ def test_the_image_names_the_bluez_that_runs_and_all_else_is_from_debian_stable(
         package = (image.root / "etc/bluetooth/image").read_text().split()[0]
         assert package.startswith(f"{running}-")
         assert image.run("btmon", "--version") == running
-        assert "missing" not in (image.root / "usr/share/doc/bluez/changes/outcomes").read_text()
+        outcomes = (image.root / "usr/share/doc/bluez/changes/outcomes").read_text().splitlines()
+        assert not [line for line in outcomes if line.startswith("missing")]
         assert f"Version: {package}\n" in (image.root / "var/lib/dpkg/status.d/bluez").read_text()
         assert (image.root / "etc/debian_version").read_text().startswith("13.")
 

@@ -10,7 +10,7 @@ import pytest
 from tools.images import build, sizes
 
 # The first test builds the images.
-pytestmark = [pytest.mark.images, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.images, pytest.mark.release("rebuild"), pytest.mark.timeout(3600)]
 
 LARGEST_UPDATE = 5  # MB, compressed
 

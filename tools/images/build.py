@@ -16,8 +16,9 @@ from tools.progress import print_progress
 ROOT = Path(__file__).parents[2]
 _RECIPES = "deploy/images"
 RECIPES = ROOT / _RECIPES
-# buildah keeps an image for each instruction; 200 of them are about 5 GB.
-_MOST_CACHED = 200
+# buildah keeps an image for each instruction. All tests need about 150, and each edit adds about 10
+# small ones.
+_MOST_CACHED = 400
 # The stages that are the same in several Containerfiles.
 _SHARED_STAGES = ("base", "python")
 _VERSION = re.compile(r'^__version__ = "(.+)"', re.MULTILINE)

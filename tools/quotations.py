@@ -21,7 +21,7 @@ _PRODUCT = (
 _TESTS = ("tests/*.py", "*/tests/*.py")
 # These modules expect messages on behalf of the tests.
 _HELPERS = ("demo/*.py", "harness/scenario/*.py", "harness/stock/*.py")
-_OUTSIDE_OF_CI = re.compile(r"\bmark\.(?:cluster|images|lab|long|vm)\b")
+_OUTSIDE_OF_CI = re.compile(r"\bmark\.(?:cluster|images|lab|release|vm)\b")
 # Shorter texts are mostly names, which the tests of the releases protect.
 _FEWEST_WORDS = 3
 

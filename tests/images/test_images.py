@@ -124,7 +124,7 @@ def run_unit_tests(image: Container, package: str, tmp_path: Path) -> None:
     ignored = [f"--ignore={tests}/{name}" for name in ("api", "lab")]
     # An emulated processor is ten times slower.
     pytest_command = ("pytest", "-q", "-p", "no:cacheprovider", "--timeout=600", tests, *ignored)
-    image.run("python3", "-m", *pytest_command, "-m", "not long", options=options)
+    image.run("python3", "-m", *pytest_command, "-m", "not release", options=options)
 
 
 def test_no_build_tool_is_left(image: Container) -> None:

@@ -19,5 +19,6 @@ def commit(tmp_path, monkeypatch):
         author = ("-c", "user.name=Test", "-c", "user.email=test@example.com")
         command = ["git", *author, "commit", "--quiet", "--allow-empty", "-m", "Change"]
         subprocess.run(command, cwd=git.ROOT, check=True)
+        return git.output("rev-parse", "HEAD")
 
     return add

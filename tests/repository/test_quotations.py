@@ -29,7 +29,7 @@ def write(path, text):
     ("path", "versions", "marker", "is_stale"),
     [
         pytest.param(PRODUCT, [OLD, NEW], "lab", True, id="reworded, and not committed"),
-        pytest.param(PRODUCT, [OLD, NEW, NEW], "long", True, id="reworded and committed"),
+        pytest.param(PRODUCT, [OLD, NEW, NEW], "release", True, id="reworded and committed"),
         pytest.param(PRODUCT, ["", OLD, NEW], "vm", True, id="added after the release"),
         pytest.param(PRODUCT, [OLD, f'"""It {QUOTATION}."""'], "lab", True, id="now a docstring"),
         pytest.param("install", [f"echo {QUOTATION}", "echo off"], "vm", True, id="the installer"),

@@ -8,7 +8,6 @@ from __future__ import annotations
 import asyncio
 import os
 import random
-import subprocess
 import tempfile
 from functools import partial
 from pathlib import Path
@@ -69,13 +68,6 @@ def test_a_few_quick_walks_lend_only_what_is_permitted(walk, seed: int) -> None:
     walk(seed, GuestWalk)
 
 
-def first_seed() -> int:
-    """Return a seed that is the same for one commit, so that each commit tries other walks."""
-    command = ["git", "-c", "safe.directory=*", "rev-parse", "HEAD"]
-    done = subprocess.run(command, cwd=Path(__file__).parent, capture_output=True, text=True)
-    return random.getrandbits(32) if done.returncode else int(done.stdout[:8], 16)
-
-
 COUNTS = [
     pytest.param(30, marks=pytest.mark.ci),
     pytest.param(WALKS, marks=pytest.mark.release("large-numbers"), id="many"),
@@ -85,7 +77,7 @@ COUNTS = [
 @pytest.mark.timeout(30 * WALKS)
 @pytest.mark.parametrize("count", COUNTS)
 def test_many_walks_lose_nothing(walk, capsys: pytest.CaptureFixture[str], count: int) -> None:
-    first = first_seed()
+    first = random.getrandbits(32)
     with capsys.disabled():
         print(f"\n{count} walks with the seeds {first} to {first + count - 1}")
     for seed in range(first, first + count):
@@ -95,6 +87,6 @@ def test_many_walks_lose_nothing(walk, capsys: pytest.CaptureFixture[str], count
 @pytest.mark.timeout(30 * WALKS)
 @pytest.mark.parametrize("count", COUNTS)
 def test_many_walks_lend_only_what_is_permitted(walk, count: int) -> None:
-    first = first_seed()
+    first = random.getrandbits(32)
     for seed in range(first, first + max(count // 4, 1)):
         walk(seed, GuestWalk)

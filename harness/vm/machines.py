@@ -37,6 +37,9 @@ REPOSITORY = Path(__file__).resolve().parents[2]
 GUEST = Path(__file__).parent / "guest"
 RESULTS = "/results"
 
+# The serial line of User-Mode Linux reports no further input once its buffer of 4,096 bytes has
+# been full. So the agent never has more than two pieces of this many bytes to read.
+_PIECE = 1536
 # Time between SIGTERM and SIGKILL for a program that has reached its timeout.
 GRACE_SECONDS = 10.0
 
@@ -212,6 +215,9 @@ class Machine:
         self._gone = threading.Event()
         self._reason = ""
         self._sending = threading.Lock()
+        # How many bytes the host has sent, and how many of them the agent has read.
+        self._sent = 0
+        self._read = 0
         self.runner: Runner | None = None
         self._socket: socket.socket | None = None
         # Use /tmp and not TMPDIR, which is long in a test run. The path of a unix socket is limited
@@ -322,11 +328,18 @@ class Machine:
         """Send a message to the agent in the guest. guest/agent.py lists the messages."""
         if not self._socket:
             raise self.died("the guest was not started")
+        data = json.dumps(message).encode() + b"\n"
         with self._sending:
-            try:
-                self._socket.sendall(json.dumps(message).encode() + b"\n")
-            except OSError as error:
-                raise self.died("the guest exited") from error
+            for start in range(0, len(data), _PIECE):
+                piece = data[start : start + _PIECE]
+                while self._sent - self._read > _PIECE:
+                    if self._gone.wait(0.002):
+                        raise self.died("the guest exited")
+                self._sent += len(piece)
+                try:
+                    self._socket.sendall(piece)
+                except OSError as error:
+                    raise self.died("the guest exited") from error
 
     # -- boot
 
@@ -392,6 +405,8 @@ class Machine:
             case "ready":
                 self._versions = event
                 self._ready.set()
+            case "read":
+                self._read += event["bytes"]
             case "output" | "exit":
                 self._programs[event["id"]].handle(event)
 

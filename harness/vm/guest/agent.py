@@ -10,6 +10,7 @@ only the standard library. Both sides send one JSON object per line.
                     {"op": "poweroff"}
     guest -> host   {"event": "ready", "kernel", "python", "time"} once
                     {"event": "alive"} every few seconds
+                    {"event": "read", "bytes"} after each read from the port
                     {"event": "output", "id", "stream", "data"}
                     {"event": "exit", "id", "status"}; negative: the signal that ended it
 """
@@ -73,6 +74,7 @@ class Port:
             if not chunk:  # the host has not opened the port
                 time.sleep(0.1)
                 continue
+            self.send(event="read", bytes=len(chunk))
             *lines, pending = (pending + chunk).split(b"\n")
             for line in lines:
                 yield json.loads(line)

@@ -36,6 +36,11 @@ def guest(tmp_path, read_only, request) -> Iterator[machines.Machine]:
         yield machine
 
 
+def test_a_guest_still_answers_after_a_message_that_exceeds_the_buffer_of_its_port(guest) -> None:
+    for size in (6000, 50_000, 1):
+        assert guest.begin(["true", "x" * size]).ended(60)
+
+
 def test_a_guest_returns_results_of_programs_and_the_kernels_message_after_a_crash(
     guest: machines.Machine,
 ) -> None:

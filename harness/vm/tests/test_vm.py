@@ -25,7 +25,13 @@ line, _ = server.accept()
 console = open(sys.argv[2], "a", buffering=1)
 def send(**message): line.sendall(json.dumps(message).encode() + b"\\n")
 def text(data): return base64.b64encode(data).decode()
-messages = (json.loads(raw) for raw in line.makefile("r"))
+def receive():
+    pending = b""
+    while chunk := line.recv(65536):
+        send(event="read", bytes=len(chunk))
+        *whole, pending = (pending + chunk).split(b"\\n")
+        yield from map(json.loads, whole)
+messages = receive()
 runs = (message for message in messages if message["op"] == "run")
 def finish():
     for message in messages:

@@ -41,6 +41,8 @@ _TIMEOUTS = {"api": 300, "cluster": 600}
 # The default is the newest release.
 EARLIER_RELEASE = "EARLIER_RELEASE"
 EARLIER_FOLDER = Path("/run/k8s/earlier")
+# This variable tells the guest the version of Kubernetes.
+_GUEST_RELEASE = "CLUSTER_RELEASE"
 _ACCOUNT_TIMEOUT = 60.0
 _RUNNING = pytest.StashKey["ControlPlane"]()
 
@@ -73,7 +75,11 @@ def prepare_guest(
         folders[str(EARLIER_FOLDER)] = earlier_release
         archives += sorted(earlier_release.glob("*.tar"))
     disks = image_disks(tree, archives)
-    return GuestPreparation({"CLUSTER_LOGS": f"{results}/node"}, folders, disks)
+    environment = {
+        "CLUSTER_LOGS": f"{results}/node",
+        _GUEST_RELEASE: _version(control_plane.binaries),
+    }
+    return GuestPreparation(environment, folders, disks)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -146,9 +152,13 @@ def _minor(version: str) -> int:
 
 def _release(config: pytest.Config) -> str:
     """Return the version that the API server of this test run reports, such as 1.37.2."""
+    return os.environ[_GUEST_RELEASE] if IN_GUEST else _version(binaries(config))
+
+
+def _version(folder: Path) -> str:
     from harness.cluster import controlplane
 
-    return ".".join(map(str, controlplane.version(binaries(config))))
+    return ".".join(map(str, controlplane.version(folder)))
 
 
 @pytest.hookimpl(optionalhook=True)

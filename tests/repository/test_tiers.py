@@ -181,7 +181,7 @@ def test_a_test_that_is_named_is_found_in_any_shard_unless_a_shard_is_named_too(
     arguments, job
 ) -> None:
     ((planned,),) = (stage.jobs.values() for stage in stages(arguments))
-    assert planned == job.split()
+    assert [word for word in planned if "testpaths" not in word] == job.split()
 
 
 @pytest.mark.parametrize("arguments", ["long", "all nothing", "all arm64", "radio"])

@@ -125,6 +125,9 @@ def _jobs(name: str, shard: Shard, for_pytest: list[str]) -> dict[str, list[str]
     options = [f"--shard={name}", *shard.options, *for_pytest]
     if shard.kubernetes:
         options.insert(0, f"--kubernetes={shard.kubernetes}")
+    if places := [*shard.folders, *(test.partition("::")[0] for test in shard.repeats)]:
+        # Importing all other test files would take 20 seconds.
+        options.insert(0, f"--override-ini=testpaths={' '.join(places)}")
     if name != QUICK or for_pytest:
         return {name: ["-s", "pytest", "--", *options]}
     return {

@@ -1,5 +1,4 @@
-# Refuses the deletions that would lose the Bluetooth keys, or would end the relay under a running pod. Such a
-# pod keeps its device numbers, and the kernel gives them to the next input devices, such as the node's keyboard.
+# Refuses to delete the namespace with the Bluetooth keys, and to take the radio's label from a node under a pod.
 #
 # The policies are installed with the CRDs, so that an uninstallation does not delete them. Each one runs once for
 # each Peripheral, whose status names its claims and the operator's namespace. They have no effect on a Peripheral
@@ -38,8 +37,7 @@ spec:
       reason: Forbidden
       message: >-
         this namespace contains the keys of paired Bluetooth devices. To delete all pairings, follow "Delete
-        everything" in docs/how-to/uninstall.md, which begins with: kubectl delete crd -l
-        app.kubernetes.io/part-of=bluetooth.liken.sh
+        everything" in docs/how-to/uninstall.md
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -50,13 +48,18 @@ spec:
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
   validationActions: [Deny]
 ---
-# Refuses each request that its bindings select, while a pod has a controller. The chart adds two bindings for Helm.
+# Refuses to uninstall from a node by removing its label, while a pod there has a controller. The relay would wait for
+# that pod, but a kubelet that starts without the label kills the relay (predicateAdmitHandler.Admit in
+# pkg/kubelet/lifecycle/predicate.go). The pod keeps its device numbers, and the kernel gives them to the next input
+# devices, such as the node's keyboard.
+#
+# Do not rename this policy. No tool prunes it, so a cluster would keep the rules that it has under this name.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: uninstall.bluetooth.liken.sh
 spec:
-  # With Fail, nothing could be uninstalled once the CRDs are gone.
+  # With Fail, no labelled node could be changed once the CRDs are gone.
   failurePolicy: Ignore
   paramKind: {apiVersion: bluetooth.liken.sh/v1alpha1, kind: Peripheral}
   matchConstraints:
@@ -64,86 +67,36 @@ spec:
     namespaceSelector: {}
     objectSelector: {}
     resourceRules:
-      - apiGroups: ["", apps, rbac.authorization.k8s.io, apiextensions.k8s.io]
-        apiVersions: [v1]
-        operations: [DELETE]
-        resources: [serviceaccounts, daemonsets, roles, rolebindings, clusterroles, clusterrolebindings,
-                    customresourcedefinitions]
-        scope: "*"
       - apiGroups: [""]
         apiVersions: [v1]
         operations: [UPDATE]
-        resources: [nodes, secrets]
-        scope: "*"
-      - apiGroups: [""]
-        apiVersions: [v1]
-        operations: [CREATE]
-        resources: [configmaps]
+        resources: [nodes]
         scope: "*"
   matchConditions:
     - name: a-pod-has-the-controller
       expression: >-
         params.?status.?operatorNamespace.hasValue() && size(params.?status.?claims.orValue([])) > 0
+    - name: is-the-node-of-the-pod
+      expression: params.?status.?node.orValue('') == request.name
+    - name: removes-the-label
+      expression: >-
+        [oldObject, object].map(o, dyn(o).metadata.?labels[?'bluetooth.liken.sh/radio'].orValue('') == 'true')
+        == [true, false]
+  # Kubernetes does not check the types of a variable, so it cannot warn about `params` here.
   variables:
-    - name: oldAndNewLabels
-      expression: "[oldObject, object].map(o, dyn(o).?metadata.?labels.orValue({}))"
-    - name: unlabelsItsNode
-      expression: >-
-        request.name == params.?status.?node.orValue('') &&
-        variables.oldAndNewLabels.map(l, l[?'bluetooth.liken.sh/radio'].orValue('') == 'true') == [true, false]
-    - name: marksHelmRecord
-      expression: variables.oldAndNewLabels[1][?'status'].orValue('') == 'uninstalling'
-    - name: isOfThisInstallation
-      expression: request.?namespace.orValue('') in ['', string(params.status.operatorNamespace)]
-    - name: uninstalls
-      expression: >-
-        request.resource.resource == 'nodes' ? variables.unlabelsItsNode :
-        request.resource.resource == 'secrets' ? variables.marksHelmRecord :
-        variables.isOfThisInstallation
-  validations:
     # Only the operator removes an ended claim from the status, so the message says how to do that without it.
     # An operator that runs lists a claim again if it is still in use.
-    - expression: "!variables.uninstalls"
-      reason: Forbidden
-      messageExpression: >-
+    - name: refusal
+      expression: >-
         'the claim ' + params.status.claims[0] + ' still has the controller ' + params.metadata.name
         + '. Delete its pods, or run "kubectl bluetooth use WORKLOAD --undo", and try again. If the pods have'
         + ' ended, but their node is gone or its operator does not run, first run: kubectl patch peripheral '
         + params.metadata.name + ' --subresource=status --type=merge -p \'{"status":{"claims":null}}\''
+  validations:
+    - expression: "false"
+      reason: Forbidden
+      messageExpression: string(variables.refusal)
       message: a claim still has a controller. Delete its pods, and try again
----
-# The operator has to keep its permissions and its kinds, because it ends the claims and reports that.
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: uninstall.bluetooth.liken.sh
-spec:
-  policyName: uninstall.bluetooth.liken.sh
-  paramRef: {selector: {}, parameterNotFoundAction: Allow}
-  validationActions: [Deny]
-  matchResources:
-    matchPolicy: Equivalent
-    namespaceSelector: {}
-    objectSelector: {}
-    resourceRules:
-      - apiGroups: ["", apps, rbac.authorization.k8s.io]
-        apiVersions: [v1]
-        operations: [DELETE]
-        resources: [serviceaccounts, daemonsets, roles, rolebindings]
-        resourceNames: [bluetooth-operator, uinputrelay]
-        scope: "*"
-      - apiGroups: [rbac.authorization.k8s.io]
-        apiVersions: [v1]
-        operations: [DELETE]
-        resources: [clusterroles, clusterrolebindings]
-        resourceNames: [bluetooth.liken.sh]
-        scope: "*"
-      - apiGroups: [apiextensions.k8s.io]
-        apiVersions: [v1]
-        operations: [DELETE]
-        resources: [customresourcedefinitions]
-        resourceNames: [adapters.bluetooth.liken.sh, pairingrequests.bluetooth.liken.sh, peripherals.bluetooth.liken.sh]
-        scope: "*"
 ---
 # The API server evaluates no expression for a node without the label, or for the status of any node.
 # Deleting a Node stays allowed, because that is how a cluster forgets a node that is gone.

@@ -77,6 +77,8 @@ apply() {
     ! is_on web || kubectl apply --server-side --force-conflicts -l "$WEB_SETTINGS" -f "$work/install.yaml" >/dev/null
     kubectl apply --server-side -f "$work/install.yaml" >/dev/null
     delete_labelled "$APPLIED,$APPLIED!=$run"
+    # The crds.yaml of 0.7.0 contains this binding, and the objects of that file lack the label.
+    kubectl delete validatingadmissionpolicybinding uninstall.bluetooth.liken.sh --ignore-not-found >/dev/null
 }
 
 delete_labelled() {

@@ -22,6 +22,7 @@ from demo import commands, keep
 from demo.cues import DONE, Cue
 from demo.printer import StepPrinter
 from demo.watch import DemoError, Watch
+from harness.cluster.namespace import create_namespace
 from harness import builds
 from harness.cluster import controlplane
 from harness.cluster.binaries import build
@@ -147,6 +148,9 @@ def _install(cluster: ControlPlane, steps: StepPrinter, in_detail: bool) -> None
     cluster.launch()
     release = ".".join(map(str, controlplane.version(cluster.binaries)))
     steps.step(f"An administrator installs the product on Kubernetes {release}")
+    if in_detail:
+        steps.note("Create the namespace bluetooth-system, as docs/start/other-tools.md says")
+    create_namespace(cluster.kubectl)
     for path in MANIFESTS:
         if in_detail:
             steps.note(f"kubectl apply --server-side -f deploy/{path}")

@@ -11,8 +11,8 @@ import yaml
 
 DEPLOY = Path(__file__).parents[1] / "deploy"
 SAMPLES = DEPLOY / "samples"
-# The files that users install, which render_manifests.py generates: the namespace with the CRDs,
-# and the two variants of the product.
+# The files that users install, which render_manifests.py generates: the CRDs, and the two
+# variants of the product.
 CRDS = DEPLOY / "crds.yaml"
 INSTALL = DEPLOY / "install.yaml"
 INSTALL_LIKEN = DEPLOY / "install-liken.yaml"

@@ -1,4 +1,4 @@
-# The installation for any cluster, without the namespace and the kinds in ../crds.
+# The installation for any cluster, without the kinds in ../crds. The namespace has to exist.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,9 +1,8 @@
-# The namespace, the kinds, and the policies that protect them. They are separate from the installation, because
-# deleting the namespace deletes the Secrets with the Bluetooth keys, and deleting the kinds deletes all their objects.
+# The kinds and the policies that outlast an installation. Deleting the kinds deletes all their objects.
+# No file contains the operator's namespace, because deleting that file would delete the Bluetooth keys.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-  - namespace.yaml
   - adapters.yaml
   - peripherals.yaml
   - pairingrequests.yaml

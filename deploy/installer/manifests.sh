@@ -9,18 +9,32 @@ APPLIED=bluetooth.liken.sh/applied
 KINDS="daemonsets,deployments,ingresses,services,rolebindings,clusterrolebindings,roles,clusterroles,\
 serviceaccounts,validatingadmissionpolicybindings,validatingadmissionpolicies,configmaps"
 
-# Writes crds.yaml and install.yaml to $work, from a copy of deploy/.
+# Writes crds.yaml, which here includes the namespace, and install.yaml to $work, from a copy of deploy/.
 render() {
     run=$(cat /proc/sys/kernel/random/uuid)
     cp -R deploy "$work"
     images_component >"$work/deploy/components/images/kustomization.yaml"
     component "namespace: \"$namespace\"" >"$work/deploy/components/namespace/kustomization.yaml"
-    printf '%s\n' 'resources: [deploy/crds]' 'components: [deploy/components/namespace]' >"$work/kustomization.yaml"
-    kubectl kustomize "$work" >"$work/crds.yaml"
+    { namespace_manifest; cat deploy/crds.yaml; } >"$work/crds.yaml"
     kustomization >"$work/kustomization.yaml"
     # Hide kustomize's messages unless it fails, because it warns about the `vars` of the component
     # web.
     kubectl kustomize "$work" >"$work/install.yaml" 2>"$work/warnings" || fail "$(cat "$work/warnings")"
+}
+
+# The same namespace as in "Create the namespace" of docs/start/other-tools.md.
+namespace_manifest() {
+    cat <<YAML
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: "$namespace"
+  labels: {pod-security.kubernetes.io/enforce: privileged}
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+---
+YAML
 }
 
 component() { printf '%s\n' 'apiVersion: kustomize.config.k8s.io/v1alpha1' 'kind: Component' "$1"; }

@@ -12,6 +12,7 @@ from typing import Any, TextIO
 
 from draplugin.kube import PODS, Api, Object
 
+from harness.cluster.namespace import create_namespace
 from harness.cluster.kubectl import KubectlError
 from harness.cluster.node.config import PODS_CGROUP
 from harness.cluster.node.runner import Node
@@ -41,7 +42,8 @@ def install(node: Node, product: Path = PRODUCT, crds: Path = CRDS) -> None:
 
 
 def apply(node: Node, product: Path = PRODUCT, crds: Path = CRDS) -> None:
-    """Label the node and apply the manifests, without waiting for the pods."""
+    """Create the namespace, label the node and apply the manifests. Do not wait for the pods."""
+    create_namespace(node.kubectl)
     node.kubectl("label", "node", node.name, RADIO_LABEL, "--overwrite")
     files = [f"--filename={path}" for path in (crds, product, DEVICE_CLASS)]
     node.kubectl("apply", "--server-side", *files, timeout=120)

@@ -20,6 +20,8 @@ from typing import Any
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 from draplugin.kube import LEASES, NODES, SECRETS, AlreadyExists, Api, NotFound
 
+from harness.cluster.namespace import NAMESPACE as NAMESPACE
+from harness.cluster.namespace import create_namespace
 from harness.bluetooth.virtualnode import BONDS, WHOLE_GUEST, VirtualNode
 from harness.cluster.client import ApiClient
 from harness.cluster.kubectl import Kubectl
@@ -27,7 +29,6 @@ from harness.vm.daemon import Daemon
 
 REPOSITORY = Path(__file__).parents[2]
 DEPLOY = REPOSITORY / "deploy"
-NAMESPACE = "bluetooth-system"
 ACCOUNT = "bluetooth-operator"
 RELAY_SOCKET = Path("/run/bluetooth.liken.sh/relay.sock")
 CDI = Path("/var/run/cdi")
@@ -46,6 +47,7 @@ INSTALLED = (
 
 def install(kubectl: Kubectl) -> None:
     """Apply the manifests of deploy/ and wait until the API server serves the new kinds."""
+    create_namespace(kubectl)
     kubectl("apply", "--server-side", "-f", str(DEPLOY / INSTALLED[0]))
     files = [argument for path in INSTALLED[1:] for argument in ("-f", str(DEPLOY / path))]
     kubectl("apply", "--server-side", *files, timeout=120)

@@ -14,6 +14,7 @@ from typing import Any
 
 import pytest
 
+from harness.cluster.namespace import create_namespace
 from harness.cluster import controlplane
 from harness.cluster.client import DRY_RUN, ApiClient, Object
 from harness.cluster.controlplane import ControlPlane
@@ -40,6 +41,7 @@ def control_plane(pytestconfig: pytest.Config) -> Iterator[ControlPlane]:
 @pytest.fixture(scope="package")
 def deployed(control_plane: ControlPlane) -> ControlPlane:
     """The control plane with the variant for liken installed. It already serves the new kinds."""
+    create_namespace(control_plane.kubectl)
     control_plane.kubectl(*APPLY, "-f", str(CRDS), "-f", str(INSTALL_LIKEN), timeout=120)
     kinds = ("adapters", "peripherals", "pairingrequests")
     names = [f"crd/{kind}.bluetooth.liken.sh" for kind in kinds]

@@ -8,6 +8,7 @@ from bluetooth_operator.bonds.encryption import NO_KEYS, Keyring
 from bluetooth_operator.kinds.bond_secret import StoredBond, secret_manifest
 from bluezclient import Address
 
+from harness.cluster.namespace import create_namespace
 from tools.manifests import CRDS, INSTALL
 from tools.render_manifests import CHART
 
@@ -37,6 +38,7 @@ def secret(digit, keyring=NO_KEYS, **facts):
 def kubectl(empty_cluster):
     """A cluster with a blocked pad."""
     kubectl = empty_cluster.kubectl
+    create_namespace(kubectl)
     kubectl(*APPLY, "-f", str(CRDS), "-f", str(INSTALL))
     kubectl("wait", "--for=condition=Established", "crd", "--all")
     for (kind, spec), name in zip(SPECS.items(), (RADIO, PAD), strict=True):

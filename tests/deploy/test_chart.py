@@ -10,6 +10,7 @@ from functools import partial, reduce
 import pytest
 import yaml
 
+from harness.cluster.namespace import create_namespace
 from harness.pages import block
 from harness.scenario.web import component
 from tools import conda, manifests
@@ -143,7 +144,6 @@ def test_it_adds_the_crds_which_helm_keeps_and_the_class_but_no_namespace():
     expected = comparable(
         f"{CRDS.read_text()}---\n{(SAMPLES / 'bluetooth-input/deviceclass.yaml').read_text()}"
     )
-    del expected["Namespace", NAMESPACE]
     for item in expected.values():
         item["metadata"].setdefault("annotations", {})["helm.sh/resource-policy"] = "keep"
     assert whole == bare | expected
@@ -430,6 +430,7 @@ def test_no_step_in_the_life_of_a_release_deletes_a_key(empty_cluster):
             for item in json.loads(found)["items"]
         ]
 
+    create_namespace(kubectl)
     kubectl(*APPLY, "-f", str(CRDS), "-f", str(INSTALL))
     kubectl("wait", "--for=condition=Established", "crd/peripherals.bluetooth.liken.sh")
     kubectl("create", "secret", "generic", "bond", "-n", NAMESPACE)

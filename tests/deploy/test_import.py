@@ -14,6 +14,7 @@ from bluezclient import Address
 from bluezclient.storage import Bond, reason_to_refuse
 from kubectl_bluetooth.commands.keys import bluez_info
 
+from harness.cluster.namespace import create_namespace
 from harness.vm.terminal import Terminal
 from tools.manifests import CRDS, INSTALL
 
@@ -65,6 +66,7 @@ def test_the_plugin_skips_exactly_the_bonds_that_the_operator_would_refuse(info,
 
 @pytest.fixture
 def kubectl(empty_cluster):
+    create_namespace(empty_cluster.kubectl)
     empty_cluster.kubectl(*APPLY, "-f", str(CRDS), "-f", str(INSTALL))
     empty_cluster.kubectl("wait", "--for=condition=Established", "crd", "--all")
     return empty_cluster.kubectl

@@ -341,15 +341,20 @@ def test_the_install_page_names_every_component() -> None:
 
 
 @VARIANTS
-def test_deleting_the_installation_keeps_the_bonds(variant: Path) -> None:
-    """The Secrets end with their namespace, and the Peripherals with their kind."""
-    apart = {"Namespace", "CustomResourceDefinition"}
+def test_deleting_the_installation_keeps_the_peripherals(variant: Path) -> None:
+    kind = "CustomResourceDefinition"
     policies = {"ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"}
-    assert {obj["kind"] for obj in manifests.objects(CRDS)} == apart | policies
-    assert not apart & {obj["kind"] for obj in manifests.objects(variant)}
+    assert {obj["kind"] for obj in manifests.objects(CRDS)} == {kind, *policies}
+    assert kind not in {obj["kind"] for obj in manifests.objects(variant)}
 
 
-def test_gitops_tools_do_not_delete_the_namespace_and_the_kinds() -> None:
+def test_no_shipped_file_contains_the_namespace_of_the_keys() -> None:
+    shipped = (*manifests.objects(DEPLOY), *manifests.objects(CHART / "files"))
+    names = {obj["metadata"]["name"] for obj in shipped if obj.get("kind") == "Namespace"}
+    assert names == {"bluetooth-web"}
+
+
+def test_gitops_tools_do_not_delete_the_kinds() -> None:
     for obj in manifests.objects(CRDS):
         assert obj["metadata"]["annotations"] == {
             "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",

@@ -12,6 +12,7 @@ from bluetooth_operator.kinds.bond_secret import parse_secret
 from bluetooth_operator.kinds.peripheral import Peripheral
 from uinputrelay import AbsInfo, Snapshot
 
+from harness.cluster.namespace import create_namespace
 from harness.cluster import controlplane
 from harness.pages import block
 from harness.scenario import go_operator
@@ -88,6 +89,7 @@ def versions(kubectl):
 
 
 def install(kubectl):
+    create_namespace(kubectl)
     kubectl("apply", "--server-side", "--force-conflicts", "-f", str(CRDS), "-f", str(INSTALL))
 
 

@@ -2,6 +2,7 @@
 
 import pytest
 
+from harness.cluster.namespace import create_namespace
 from harness.cluster import controlplane
 from harness.cluster.binaries import build
 from tools import manifests
@@ -16,6 +17,7 @@ WEB_ACCESS = DEPLOY / "components/web/access.yaml"
 @pytest.fixture(scope="module")
 def oldest():
     with controlplane.start(binaries=build.packaged_binaries()) as running:
+        create_namespace(running.kubectl)
         running.kubectl("create", "namespace", "bluetooth-web")
         yield running
 

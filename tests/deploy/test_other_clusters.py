@@ -8,6 +8,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from harness.cluster.namespace import create_namespace
 from harness.cluster import components, controlplane
 from harness.cluster.controlplane import ControlPlane
 from harness.cluster.kubectl import Kubectl
@@ -41,6 +42,7 @@ def cluster(
         patch.setattr(components, "api_server", without_rbac)
         running = controlplane.start(binaries=binaries(pytestconfig))
     with running:
+        create_namespace(running.kubectl)
         running.kubectl(*APPLY, "-f", str(CRDS), timeout=120)
         running.kubectl(*APPLY, "-k", str(folder), timeout=120)
         yield running

@@ -9,6 +9,7 @@ from functools import partial
 import pytest
 from kubectl_bluetooth.model.workloads import RESTART_POLICY, RESTARTER
 
+from harness.cluster.namespace import create_namespace
 from harness.cluster import controlplane
 from harness.cluster.binaries import build
 from harness.cluster.client import DRY_RUN, ApiClient
@@ -75,6 +76,7 @@ def cluster(request):
     with controlplane.start(
         **({"binaries": build.packaged_binaries()} if request.param == "oldest" else {})
     ) as running:
+        create_namespace(running.kubectl)
         running.kubectl(*APPLY, "-f", str(CRDS), timeout=120)
         yield running
 

@@ -13,6 +13,7 @@ from urllib.parse import urlencode
 
 import pytest
 
+from harness.cluster.namespace import create_namespace
 from harness.cluster import controlplane, standin
 from harness.cluster.client import ApiClient
 from harness.cluster.plugin import binaries, new_namespace
@@ -70,6 +71,7 @@ class Page:
 @pytest.fixture(scope="module")
 def cluster(pytestconfig):
     with controlplane.start(binaries=binaries(pytestconfig)) as running:
+        create_namespace(running.kubectl)
         running.kubectl(*APPLY, "-f", str(CRDS), timeout=120)
         running.kubectl(*APPLY, "-f-", stdin=web.component(running.kubectl, ALLOW="play"))
         node = {"apiVersion": "v1", "kind": "Node", "metadata": {"name": "den"}}

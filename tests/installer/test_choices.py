@@ -5,6 +5,7 @@ import re
 
 import pytest
 
+from harness.cluster.namespace import create_namespace
 from harness.pages import steps
 from harness.scenario.installer import ROOT
 
@@ -235,7 +236,7 @@ def test_a_first_install_can_choose_its_namespace(node):
 def test_an_installation_with_kustomize_in_another_namespace_is_not_damaged(node):
     overlay = "resources: [deploy/crds, deploy/base]\nnamespace: other"
     node.write("clone/kustomization.yaml", overlay)
-    node.succeed("kubectl apply --server-side -k .")
+    node.succeed("kubectl create namespace other; kubectl apply --server-side -k .")
     assert "--set namespace.name=other" in node.fail("./install --replace")
     node.succeed("./install undo")
     node.kubectl("get", "clusterrolebinding", "bluetooth.liken.sh")
@@ -266,7 +267,7 @@ def test_the_choices_move_to_a_new_server_as_the_manual_says(node):
 
 
 def test_the_choices_of_a_later_release_are_left_alone(node):
-    node.kubectl("apply", "--server-side", "-f", str(ROOT / "deploy/crds.yaml"))
+    create_namespace(node.kubectl)
     node.kubectl("create", "configmap", "bluetooth-installer", "--from-literal=format=3", SYSTEM)
     assert "a later release" in node.fail("./install")
 

@@ -3,7 +3,7 @@
 import pytest
 
 from harness.scenario.installer import NAME, InstallerNode
-from tools.manifests import CRDS
+from harness.cluster.namespace import create_namespace
 
 pytestmark = [pytest.mark.api, pytest.mark.timeout(900)]
 
@@ -49,7 +49,7 @@ def test_an_update_keeps_the_port_of_the_page_and_saves_no_refused_value(node):
 
 
 def test_a_refused_port_that_is_already_saved_can_be_cleared_as_the_message_says(node):
-    node.kubectl("apply", "--server-side", "-f", str(CRDS))
+    create_namespace(node.kubectl)
     choices = [f"--from-literal={line}" for line in ("web=on", "web.expose=https", "web.port=8080")]
     node.kubectl("create", "configmap", "bluetooth-installer", SYSTEM, *choices)
     node.succeed(node.fail("./install").rpartition("sudo ")[2])

@@ -20,11 +20,8 @@
 {{- include "bluetooth.podValues" (dict "template" $object.spec.template "values" $.Values "prefix" "") -}}
 {{- else if eq $name "crds" -}}
 {{- $_ := set $object.metadata.annotations "helm.sh/resource-policy" "keep" -}}
-{{- end -}}
-{{- /* The namespace has the keys, so it must outlive every release. */ -}}
-{{- if ne $object.kind "Namespace" }}
+{{- end }}
 ---
 {{ toYaml $object }}
-{{- end -}}
 {{- end -}}
 {{- end }}

@@ -2,6 +2,7 @@
 
 import pytest
 
+from harness.cluster.namespace import create_namespace
 from tools.manifests import CRDS, INSTALL
 
 pytestmark = pytest.mark.api
@@ -17,6 +18,7 @@ def with_finalizer(api_version, kind, name, **fields):
 def test_an_installation_with_keys_and_finalizers_is_gone(reused_control_plane):
     with reused_control_plane.lend() as first:
         before = first.kubectl("get", KINDS, "--output=name")
+        create_namespace(first.kubectl)
         first.kubectl("apply", "--server-side", "-f", str(CRDS), "-f", str(INSTALL))
         first.kubectl("wait", "--for=condition=Established", "crd", "--all")
         first.kubectl.apply(

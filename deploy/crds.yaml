@@ -1,16 +1,5 @@
 # Generated from deploy/crds by ./dev nox -s manifests, so change the files there. Their comments say
 # why each permission is necessary.
-apiVersion: v1
-kind: Namespace
-metadata:
-  annotations:
-    argocd.argoproj.io/sync-options: Prune=false,Delete=false
-    kustomize.toolkit.fluxcd.io/prune: disabled
-  labels:
-    app.kubernetes.io/part-of: bluetooth.liken.sh
-    pod-security.kubernetes.io/enforce: privileged
-  name: bluetooth-system
----
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -1139,9 +1128,8 @@ spec:
     kind: Peripheral
   validations:
   - expression: "false"
-    message: 'this namespace contains the keys of paired Bluetooth devices. To delete
-      all pairings, follow "Delete everything" in docs/how-to/uninstall.md, which
-      begins with: kubectl delete crd -l app.kubernetes.io/part-of=bluetooth.liken.sh'
+    message: this namespace contains the keys of paired Bluetooth devices. To delete
+      all pairings, follow "Delete everything" in docs/how-to/uninstall.md
     reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -1159,29 +1147,16 @@ spec:
   - expression: params.?status.?operatorNamespace.hasValue() && size(params.?status.?claims.orValue([]))
       > 0
     name: a-pod-has-the-controller
+  - expression: params.?status.?node.orValue('') == request.name
+    name: is-the-node-of-the-pod
+  - expression: '[oldObject, object].map(o, dyn(o).metadata.?labels[?''bluetooth.liken.sh/radio''].orValue('''')
+      == ''true'') == [true, false]'
+    name: removes-the-label
   matchConstraints:
     matchPolicy: Equivalent
     namespaceSelector: {}
     objectSelector: {}
     resourceRules:
-    - apiGroups:
-      - ""
-      - apps
-      - rbac.authorization.k8s.io
-      - apiextensions.k8s.io
-      apiVersions:
-      - v1
-      operations:
-      - DELETE
-      resources:
-      - serviceaccounts
-      - daemonsets
-      - roles
-      - rolebindings
-      - clusterroles
-      - clusterrolebindings
-      - customresourcedefinitions
-      scope: '*'
     - apiGroups:
       - ""
       apiVersions:
@@ -1190,43 +1165,22 @@ spec:
       - UPDATE
       resources:
       - nodes
-      - secrets
-      scope: '*'
-    - apiGroups:
-      - ""
-      apiVersions:
-      - v1
-      operations:
-      - CREATE
-      resources:
-      - configmaps
       scope: '*'
   paramKind:
     apiVersion: bluetooth.liken.sh/v1alpha1
     kind: Peripheral
   validations:
-  - expression: '!variables.uninstalls'
+  - expression: "false"
     message: a claim still has a controller. Delete its pods, and try again
-    messageExpression: '''the claim '' + params.status.claims[0] + '' still has the
-      controller '' + params.metadata.name + ''. Delete its pods, or run "kubectl
-      bluetooth use WORKLOAD --undo", and try again. If the pods have'' + '' ended,
-      but their node is gone or its operator does not run, first run: kubectl patch
-      peripheral '' + params.metadata.name + '' --subresource=status --type=merge
-      -p \''{"status":{"claims":null}}\'''''
+    messageExpression: string(variables.refusal)
     reason: Forbidden
   variables:
-  - expression: '[oldObject, object].map(o, dyn(o).?metadata.?labels.orValue({}))'
-    name: oldAndNewLabels
-  - expression: request.name == params.?status.?node.orValue('') && variables.oldAndNewLabels.map(l,
-      l[?'bluetooth.liken.sh/radio'].orValue('') == 'true') == [true, false]
-    name: unlabelsItsNode
-  - expression: variables.oldAndNewLabels[1][?'status'].orValue('') == 'uninstalling'
-    name: marksHelmRecord
-  - expression: request.?namespace.orValue('') in ['', string(params.status.operatorNamespace)]
-    name: isOfThisInstallation
-  - expression: 'request.resource.resource == ''nodes'' ? variables.unlabelsItsNode
-      : request.resource.resource == ''secrets'' ? variables.marksHelmRecord : variables.isOfThisInstallation'
-    name: uninstalls
+  - expression: '''the claim '' + params.status.claims[0] + '' still has the controller
+      '' + params.metadata.name + ''. Delete its pods, or run "kubectl bluetooth use
+      WORKLOAD --undo", and try again. If the pods have'' + '' ended, but their node
+      is gone or its operator does not run, first run: kubectl patch peripheral ''
+      + params.metadata.name + '' --subresource=status --type=merge -p \''{"status":{"claims":null}}\'''''
+    name: refusal
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -1270,70 +1224,6 @@ spec:
       - UPDATE
       resources:
       - nodes
-      scope: '*'
-  paramRef:
-    parameterNotFoundAction: Allow
-    selector: {}
-  policyName: uninstall.bluetooth.liken.sh
-  validationActions:
-  - Deny
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  annotations:
-    argocd.argoproj.io/sync-options: Prune=false,Delete=false
-    kustomize.toolkit.fluxcd.io/prune: disabled
-  labels:
-    app.kubernetes.io/part-of: bluetooth.liken.sh
-  name: uninstall.bluetooth.liken.sh
-spec:
-  matchResources:
-    matchPolicy: Equivalent
-    namespaceSelector: {}
-    objectSelector: {}
-    resourceRules:
-    - apiGroups:
-      - ""
-      - apps
-      - rbac.authorization.k8s.io
-      apiVersions:
-      - v1
-      operations:
-      - DELETE
-      resourceNames:
-      - bluetooth-operator
-      - uinputrelay
-      resources:
-      - serviceaccounts
-      - daemonsets
-      - roles
-      - rolebindings
-      scope: '*'
-    - apiGroups:
-      - rbac.authorization.k8s.io
-      apiVersions:
-      - v1
-      operations:
-      - DELETE
-      resourceNames:
-      - bluetooth.liken.sh
-      resources:
-      - clusterroles
-      - clusterrolebindings
-      scope: '*'
-    - apiGroups:
-      - apiextensions.k8s.io
-      apiVersions:
-      - v1
-      operations:
-      - DELETE
-      resourceNames:
-      - adapters.bluetooth.liken.sh
-      - pairingrequests.bluetooth.liken.sh
-      - peripherals.bluetooth.liken.sh
-      resources:
-      - customresourcedefinitions
       scope: '*'
   paramRef:
     parameterNotFoundAction: Allow

@@ -53,6 +53,32 @@ class Kubectl:
             raise KubectlError(arguments, done.returncode, done.stderr)
         return done.stdout
 
+    def shell(self, commands: str, folder: Path | None = None, timeout: float = 300.0) -> str:
+        """Run shell commands that call this kubectl, such as a block of the manual.
+
+        Returns their output. Raises the same exceptions as a single run of kubectl.
+        """
+        self._check()
+        with tempfile.TemporaryDirectory(prefix="kubectl-") as cache:
+            variables = {
+                "KUBECONFIG": str(self.kubeconfig),
+                "KUBECACHEDIR": cache,
+                "PATH": f"{Path(self.program).parent}:{os.environ['PATH']}",
+            }
+            done = subprocess.run(
+                ["sh", "-ec", commands],
+                cwd=folder,
+                env=os.environ | variables,
+                input="",
+                capture_output=True,
+                text=True,
+                timeout=timeout,
+                check=False,
+            )
+        if done.returncode:
+            raise KubectlError([f"in the commands {commands!r}"], done.returncode, done.stderr)
+        return done.stdout
+
     def get(self, *arguments: str) -> dict[str, Any]:
         """Run `kubectl get ... -o json` and return the parsed output."""
         answer: dict[str, Any] = json.loads(self("get", *arguments, "-o", "json"))

@@ -13,13 +13,12 @@ from typing import Any, TextIO
 from draplugin.kube import PODS, Api, Object
 
 from harness.cluster.namespace import create_namespace
-from harness.cluster.kubectl import KubectlError
+from harness.pages import block
 from harness.cluster.node.config import PODS_CGROUP
 from harness.cluster.node.runner import Node
 from harness.scenario.memory import Memory, read_memory
 from harness.scenario.system import DEPLOY, NAMESPACE
 from harness.scenario.waiting import until_objects
-from harness.waiting import wait_until
 
 OPERATOR = "bluetooth-operator"
 RELAY = "uinputrelay"
@@ -62,7 +61,6 @@ def uninstall(node: Node, product: Path = PRODUCT) -> None:
     The namespace, the CRDs and the bonds stay. Raises `subprocess.TimeoutExpired` if the deletion
     takes more than a minute.
     """
-    _wait_until_removable(node)
     node.kubectl("delete", "-f", str(product), "--ignore-not-found", timeout=60)
     pods = ("pod", "--all", "-n", NAMESPACE)
     node.kubectl("wait", "--for=delete", *pods, "--timeout=120s", timeout=150)
@@ -70,26 +68,8 @@ def uninstall(node: Node, product: Path = PRODUCT) -> None:
 
 def delete_everything(node: Node) -> None:
     """Delete the product with all pairings, as docs/how-to/uninstall.md says."""
-    _wait_until_removable(node)
-    kinds = ("crd", "-l", "app.kubernetes.io/part-of=bluetooth.liken.sh")
-    node.kubectl("delete", *kinds, timeout=60)
-    files = ("-f", str(PRODUCT), "-f", str(CRDS))
-    node.kubectl("delete", *files, "--ignore-not-found", timeout=180)
-
-
-def removal_refusal(node: Node) -> str:
-    """Return why the API server would refuse to delete the relay, or "" if it would not."""
-    relay = (f"daemonset/{RELAY}", "-n", NAMESPACE)
-    try:
-        node.kubectl("delete", *relay, "--ignore-not-found", "--dry-run=server")
-    except KubectlError as error:
-        return error.stderr
-    return ""
-
-
-def _wait_until_removable(node: Node) -> None:
-    """Wait until the operator has reported the end of the last claim."""
-    wait_until(lambda: removal_refusal(node), "no claim in use", accept="".__eq__)
+    uninstall(node)
+    node.kubectl.shell(block("docs/how-to/uninstall.md", "Delete everything"))
 
 
 class Installation:

@@ -70,11 +70,13 @@ class SharedInstallation:
         kubectl("delete", ",".join(self._cluster_kinds), "--all")
         options = ("--ignore-not-found", "--wait=false")
         kubectl("delete", "daemonsets", "--all", "-n", NAMESPACE, *options)
-        kubectl("delete", "pods", "--all", "-n", NAMESPACE, timeout=150)
+        # With its own grace period, the relay would wait for each pod that a failed test has left.
+        kubectl("delete", "pods", "--all", "-n", NAMESPACE, "--grace-period=30", timeout=150)
         for kind in ("secrets", *self._own_kinds()):
             self._remove_finalizers(kind)
         for manifests in (installation.PRODUCT, installation.CRDS):
             kubectl("delete", "-f", str(manifests), "--ignore-not-found", timeout=180)
+        kubectl("delete", "namespace", NAMESPACE, "--ignore-not-found", timeout=180)
 
     def _own_kinds(self) -> list[str]:
         installed = self._node.kubectl("get", "crds", "--output=name")

@@ -1,88 +1,132 @@
-"""The commands that install and uninstall with kubectl, run on a control plane of their own.
+"""The manual's commands that install and uninstall with kubectl, on a cluster without an operator."""
 
-No operator runs here, so the objects have no finalizers.
-"""
-
-from __future__ import annotations
-
-import re
-import shlex
-from pathlib import Path
+import json
 
 import pytest
+import yaml
 
-from harness.cluster.kubectl import Kubectl, KubectlError
+from harness.cluster.kubectl import KubectlError
+from harness.cluster.namespace import ANNOTATIONS, LABELS, NAMESPACE
 from harness.pages import ROOT, block
+from harness.waiting import wait_until
 from tools.manifests import KUBECTL_PAGE, UNINSTALL_PAGE
 
-pytestmark = pytest.mark.api
+pytestmark = [pytest.mark.api, pytest.mark.timeout(600)]
 
-BOND = "secret/bluetooth-bond-a0-ab-51-33-b7-12"
-PAD = "peripheral/a0-ab-51-33-b7-12"
-
-
-def commands(page: Path, heading: str) -> list[list[str]]:
-    """Return the arguments of the first kubectl commands under a heading of a page."""
-    text = block(page, heading, containing="kubectl")
-    found = re.findall(r"^kubectl (.+?)(?: &&)?$", text, re.MULTILINE)
-    assert found
-    return [shlex.split(command.replace("NODE", "here")) for command in found]
+PAD, RADIO = "a0-ab-51-33-b7-12", "04-4a-69-66-92-27"
+LABEL = "bluetooth.liken.sh/radio"
+KEY = ("secret", f"bluetooth-bond-{PAD}", f"--namespace={NAMESPACE}")
+KEEP_THE_PAIRINGS = block(UNINSTALL_PAGE, "Keep the pairings", containing="kubectl")
+DELETE_EVERYTHING = block(UNINSTALL_PAGE, "Delete everything")
 
 
 @pytest.fixture
-def kubectl(empty_cluster, monkeypatch: pytest.MonkeyPatch) -> Kubectl:
-    """kubectl for an empty cluster with one node, in the root folder of the repository."""
-    monkeypatch.chdir(ROOT)
-    empty_cluster.kubectl.apply({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "here"}})
-    return empty_cluster.kubectl
+def kubectl(empty_cluster):
+    """kubectl for an empty cluster with one labelled node."""
+    kubectl = empty_cluster.kubectl
+    kubectl.apply({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "here"}})
+    kubectl.shell(block(KUBECTL_PAGE, "Prepare the nodes").replace("NODE", "here"))
+    return kubectl
 
 
-def install(kubectl: Kubectl) -> None:
-    label = commands(KUBECTL_PAGE, "Prepare the nodes")
-    for command in label + commands(KUBECTL_PAGE, "With kubectl"):
-        first, _, otherwise = shlex.join(command).partition(" '||' kubectl ")
-        try:
-            kubectl(*shlex.split(first))
-        except KubectlError:
-            if not otherwise:
-                raise
-            kubectl(*shlex.split(otherwise))
-    assert kubectl.get("deviceclass", "bluetooth-input")
+def install(kubectl):
+    for heading in ("Create the namespace", "With kubectl"):
+        kubectl.shell(block(KUBECTL_PAGE, heading), ROOT)
 
 
-def read_every_kind(kubectl: Kubectl) -> None:
-    """Wait until the API server has a cache of each kind, as it has while an operator runs.
+def pair_and_play(kubectl):
+    """Create what the operator stores for a pad that a pod uses, and wait for the policies.
 
-    Otherwise its first attempt to delete a kind fails. If the next one has a conflict, it tries again
-    only after up to five minutes (Kubernetes 1.37, CRDFinalizer.sync in crd_finalizer.go).
+    The API server looks for new kinds every 30 seconds. Its watch of a deleted kind has a back-off
+    of up to a minute.
     """
-    # A list in chunks does not wait for the cache.
-    kubectl("get", "adapters,peripherals,pairingrequests", "-A", "--chunk-size=0")
+    kubectl("wait", "--for=condition=Established", "crd", "--all")
+    kubectl("create", KEY[0], "generic", *KEY[1:])
+    for kind, name in (("Adapter", RADIO), ("Peripheral", PAD)):
+        metadata = {"name": name, "finalizers": ["bluetooth.liken.sh/test"]}
+        head = {"apiVersion": "bluetooth.liken.sh/v1alpha1", "kind": kind}
+        kubectl.apply(head | {"metadata": metadata, "spec": {}})
+    status = {"node": "here", "operatorNamespace": NAMESPACE, "claims": ["default/game"]}
+    patch = json.dumps({"status": status})
+    kubectl("patch", "peripheral", PAD, "--subresource=status", "--type=merge", "-p", patch)
+    wait_until(lambda: label_refusal(kubectl), "a refusal", seconds=120, interval=1)
 
 
-def uninstall(kubectl: Kubectl, heading: str) -> None:
-    for command in commands(UNINSTALL_PAGE, heading):
-        kubectl(*command, timeout=120)
+def refusal(kubectl, *arguments):
+    """Return why the API server would refuse a command, or "" if it would not."""
+    try:
+        kubectl(*arguments, "--dry-run=server")
+    except KubectlError as error:
+        return error.stderr
+    return ""
 
 
-def remaining(kubectl: Kubectl) -> str:
-    kinds = "namespaces,crd,daemonsets,clusterroles,clusterrolebindings,validatingadmissionpolicies"
+def label_refusal(kubectl):
+    return refusal(kubectl, "label", "node", "here", f"{LABEL}-")
+
+
+def remaining(kubectl):
+    kinds = (
+        "namespaces,crds,daemonsets,deviceclasses,clusterroles,clusterrolebindings,"
+        "validatingadmissionpolicies,validatingadmissionpolicybindings"
+    )
     names = kubectl("get", kinds, "-A", "-o", "name").splitlines()
-    return "\n".join(name for name in names if "bluetooth" in name or "uinputrelay" in name)
+    ours = [name for name in names if "bluetooth" in name or "uinputrelay" in name]
+    return "\n".join(ours + kubectl("get", "nodes", "-l", LABEL, "-o", "name").split())
 
 
-def test_a_cluster_can_be_left_with_the_pairings_or_without_anything(kubectl: Kubectl) -> None:
+def assert_namespace_is_prepared(metadata):
+    assert metadata["labels"].items() >= LABELS.items()
+    assert metadata["annotations"].items() >= ANNOTATIONS.items()
+    assert "deletionTimestamp" not in metadata
+
+
+@pytest.mark.quick
+def test_the_commands_and_the_manifest_for_the_namespace_agree(kubectl):
+    for _ in ("a new namespace", "an existing one"):
+        kubectl.shell(block(KUBECTL_PAGE, "Create the namespace"))
+        assert_namespace_is_prepared(kubectl.get("namespace", NAMESPACE)["metadata"])
+    manifest = yaml.safe_load(block(KUBECTL_PAGE, "With Flux or Argo CD", "yaml"))
+    assert_namespace_is_prepared(manifest["metadata"])
+
+
+def test_a_cluster_can_be_left_with_the_pairings_or_without_anything(kubectl):
+    for _ in ("the first installation", "the policies work again with new CRDs"):
+        kubectl("label", "node", "here", f"{LABEL}=true")
+        install(kubectl)
+        pair_and_play(kubectl)
+
+        kubectl.shell(KEEP_THE_PAIRINGS, ROOT)
+        assert "daemonset" not in remaining(kubectl)
+        assert "contains the keys" in refusal(kubectl, "delete", "namespace", NAMESPACE)
+        kubectl("get", *KEY)
+        kubectl("get", "peripheral", PAD)
+
+        kubectl.shell(DELETE_EVERYTHING)
+        assert remaining(kubectl) == ""
+    kubectl.shell(DELETE_EVERYTHING)
+
+
+def test_deleting_both_files_keeps_the_keys_and_everything_can_be_deleted_afterwards(kubectl):
     install(kubectl)
-    name = PAD.split("/")[1]
-    kind = {"apiVersion": "bluetooth.liken.sh/v1alpha1", "kind": "Peripheral"}
-    kubectl.apply(kind | {"metadata": {"name": name}, "spec": {}})
-    kubectl("create", "secret", "generic", BOND.split("/")[1], "-n", "bluetooth-system")
+    pair_and_play(kubectl)
+    both = "kubectl delete -f deploy/crds.yaml -f deploy/install.yaml --ignore-not-found"
+    for _ in range(2):
+        kubectl.shell(f"{both} --wait=false", ROOT)
+    assert_namespace_is_prepared(kubectl.get("namespace", NAMESPACE)["metadata"])
+    kubectl("get", *KEY)
 
-    uninstall(kubectl, "Keep the pairings")
-    assert "daemonset" not in remaining(kubectl)
-    install(kubectl)
-    kubectl("get", BOND, PAD, "-n", "bluetooth-system")
-
-    read_every_kind(kubectl)
-    uninstall(kubectl, "Delete everything")
+    # Two CRDs now wait for finalizers, and the third is gone.
+    kubectl.shell(DELETE_EVERYTHING)
     assert remaining(kubectl) == ""
+
+
+def test_nothing_is_deleted_while_a_relay_waits(kubectl):
+    install(kubectl)
+    kubectl.shell(KEEP_THE_PAIRINGS, ROOT)
+    labels = "--labels=app.kubernetes.io/part-of=bluetooth.liken.sh"
+    kubectl("run", "waiting-relay", "--image=uinputrelay", labels, "-n", NAMESPACE)
+    before = remaining(kubectl)
+    with pytest.raises(KubectlError, match=r"timed out.*waiting-relay"):
+        kubectl.shell(DELETE_EVERYTHING.replace("--timeout=2m", "--timeout=5s"))
+    assert remaining(kubectl) == before

@@ -1,10 +1,11 @@
-"""Which deletions the policies of deploy/crds/removal.yaml refuse. Each request is a dry run."""
+"""Which requests the policies of deploy/crds/removal.yaml refuse. Each request is a dry run."""
 
 import re
 
 import pytest
 
 from harness.cluster.client import DRY_RUN
+from harness.pages import section
 from harness.waiting import wait_until
 
 pytestmark = [pytest.mark.api, pytest.mark.quick, pytest.mark.timeout(300)]
@@ -16,9 +17,8 @@ OURS = "namespaces/bluetooth-system"
 RBAC = "/apis/rbac.authorization.k8s.io/v1"
 KINDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 NAMESPACE = f"/api/v1/{OURS}"
-RELAY = f"/apis/apps/v1/{OURS}/daemonsets/uinputrelay"
 INSTALLATION = [
-    RELAY,
+    f"/apis/apps/v1/{OURS}/daemonsets/uinputrelay",
     f"/apis/apps/v1/{OURS}/daemonsets/bluetooth-operator",
     f"/api/v1/{OURS}/serviceaccounts/bluetooth-operator",
     f"/api/v1/{OURS}/serviceaccounts/uinputrelay",
@@ -41,13 +41,17 @@ def relabel(client, node, labels):
     return client.patch(f"/api/v1/nodes/{node}{DRY_RUN}", {"metadata": {"labels": labels}}).error
 
 
+def unlabel(client):
+    return relabel(client, "sofa", {LABEL: None})
+
+
 def report(client, **status):
     assert client.patch(f"{PERIPHERALS}/{PAD}/status", {"status": status}).error is None
 
 
 @pytest.fixture(scope="module")
 def objects(client):
-    """Two nodes with a radio, one without, and objects with our names in another namespace."""
+    """Two nodes with a radio, one without, another namespace and a paired pad."""
     paths = []
 
     def create(folder, name, labels=None, **fields):
@@ -58,8 +62,6 @@ def objects(client):
     create("/api/v1/nodes", "attic", {LABEL: "true"})
     create("/api/v1/nodes", "rack")
     create("/api/v1/namespaces", "neighbour")
-    create("/api/v1/namespaces/neighbour/serviceaccounts", "bluetooth-operator")
-    create(f"{RBAC}/clusterroles", "bluetooth-operator")  # of liken's Go operator
     create(PERIPHERALS, PAD, apiVersion="bluetooth.liken.sh/v1alpha1", kind="Peripheral", spec={})
     yield
     for path in reversed(paths):
@@ -70,55 +72,49 @@ def objects(client):
 def in_use(client, objects):
     """A pod on the node sofa has the pad. The policies find a new CRD within 30 seconds."""
     report(client, **IN_USE)
-    wait_until(lambda: refusal(client, RELAY), "a refusal", seconds=90)
+    wait_until(lambda: unlabel(client) and refusal(client, NAMESPACE), "refusals", seconds=90)
 
 
 @pytest.mark.parametrize("path", INSTALLATION)
-def test_the_installation_stays_until_the_claim_has_ended(client, path):
-    assert f"claim default/game still has the controller {PAD}" in refusal(client, path)
-    report(client, claims=None)
-    wait_until(lambda: refusal(client, path), "no refusal", accept=lambda error: error is None)
+def test_the_installation_can_be_deleted_while_a_pod_has_a_controller(client, path):
+    assert refusal(client, path) is None
 
 
-@pytest.mark.parametrize(
-    "path",
-    [
-        "/api/v1/namespaces/neighbour",
-        "/api/v1/namespaces/neighbour/serviceaccounts/bluetooth-operator",
-        f"{RBAC}/clusterroles/bluetooth-operator",
-        "/api/v1/nodes/sofa",
-    ],
-)
-def test_other_objects_and_a_node_that_is_gone_can_be_deleted(client, path):
+@pytest.mark.parametrize("path", ["/api/v1/namespaces/neighbour", "/api/v1/nodes/sofa"])
+def test_another_namespace_and_a_node_that_is_gone_can_be_deleted(client, path):
     assert refusal(client, path) is None
 
 
 @pytest.mark.parametrize("value", [None, "false"])
 def test_only_the_node_of_the_pod_has_to_keep_its_label(client, value):
-    assert "claim default/game" in relabel(client, "sofa", {LABEL: value})
+    said = relabel(client, "sofa", {LABEL: value})
+    assert f"claim default/game still has the controller {PAD}" in said
     assert relabel(client, "sofa", {"room": "living"}) is None
     assert relabel(client, "attic", {LABEL: value}) is None
 
 
+def test_the_command_of_the_refusal_frees_the_label_without_an_operator(client, deployed):
+    deployed.kubectl.shell(unlabel(client).partition("first run: ")[2])
+    wait_until(lambda: unlabel(client) is None, "no refusal")
+
+
 def test_the_namespace_stays_while_a_device_is_paired(client):
     report(client, claims=None)
-    wait_until(lambda: refusal(client, RELAY) is None, "the end of the claim")
-    assert "kubectl delete crd" in refusal(client, NAMESPACE)
+    wait_until(lambda: unlabel(client) is None, "the end of the claim")
+    heading, page = re.search(r'follow "(.+)" in (\S+)', refusal(client, NAMESPACE)).groups()
+    assert "kubectl delete namespace bluetooth-system" in section(page, heading)
 
 
 def test_after_a_move_only_the_new_namespace_is_protected(client):
     report(client, operatorNamespace="neighbour")
     wait_until(lambda: refusal(client, "/api/v1/namespaces/neighbour"), "a refusal")
-    assert refusal(client, "/api/v1/namespaces/neighbour/serviceaccounts/bluetooth-operator")
-    assert (refusal(client, NAMESPACE), refusal(client, RELAY)) == (None, None)
+    assert refusal(client, NAMESPACE) is None
 
 
 def test_the_status_of_an_earlier_operator_refuses_nothing(client):
-    """Otherwise an uninstallation would end halfway, with only the objects without a namespace."""
     report(client, operatorNamespace=None)
-    wait_until(lambda: refusal(client, RELAY) is None, "no refusal")
-    assert not any(refusal(client, path) for path in (*INSTALLATION, NAMESPACE))
-    assert relabel(client, "sofa", {LABEL: None}) is None
+    wait_until(lambda: unlabel(client) is None, "no refusal")
+    assert refusal(client, NAMESPACE) is None
 
 
 def test_the_policy_is_not_evaluated_for_the_ordinary_updates_of_nodes(client, deployed):

@@ -75,9 +75,6 @@ async def published(node_in_guest):
 @pytest_asyncio.fixture(loop_scope="module")
 async def product(nothing_installed, node_in_guest, client, clone):
     """Nothing is installed yet."""
-    # An earlier test may leave its Adapter, and no operator that would release it.
-    if ADAPTERS.group in node_in_guest.kubectl("get", "crd", "--output=name"):
-        await release_the_objects(clone)
     await clone.type(block(UNINSTALL, "Delete everything"))
     logs = Path(RESULTS, "contract")
     logs.mkdir(exist_ok=True)
@@ -132,10 +129,6 @@ async def assert_uninstalled_with_the_bond_kept(pad):
     assert (await pad.api.get(SECRETS, f"bluetooth-bond-{pad.name}", NAMESPACE))["data"]["info"]
 
 
-async def release_the_objects(clone):
-    await clone.type(block(UNINSTALL, "Delete everything", containing="finalizers"))
-
-
 async def test_the_script_installs_updates_rolls_back_and_uninstalls(clone, pad, product):
     clone.check_out("first")
     output = await clone.type(block("README.md", "Install it"))
@@ -154,7 +147,6 @@ async def test_the_script_installs_updates_rolls_back_and_uninstalls(clone, pad,
     await clone.type(block(UNINSTALL, "Keep the pairings", containing="./install"))
     await assert_uninstalled_with_the_bond_kept(pad)
     assert not MODULES.exists()
-    await release_the_objects(clone)
 
 
 async def test_undo_without_the_cluster_ends_the_container_that_has_the_gamepad(
@@ -190,7 +182,6 @@ async def test_undo_without_the_cluster_ends_the_container_that_has_the_gamepad(
         await clone.type("sudo ./install")
         await pad.end_pod()
     await clone.type("sudo ./install undo")
-    await release_the_objects(clone)
 
 
 def has_process(pod):
@@ -226,7 +217,6 @@ async def test_a_first_install_that_cannot_start_says_why_and_is_undone(
     assert f"{node.name} has its radio back" in output
     assert not MODULES.exists()
     assert await product.containers() == []
-    await release_the_objects(clone)
 
 
 async def test_kubectl_installs_updates_rolls_back_and_deletes_everything(
@@ -234,6 +224,7 @@ async def test_kubectl_installs_updates_rolls_back_and_deletes_everything(
 ):
     earlier = await prepare_node(clone, "first")
     await clone.type(block(OTHER_TOOLS, "Prepare the nodes"))
+    await clone.type(block(OTHER_TOOLS, "Create the namespace"))
     await clone.type(block(OTHER_TOOLS, "With kubectl"))
     await asyncio.to_thread(wait_until_rolled_out, node)
     await pair_and_play(pad)
@@ -246,6 +237,7 @@ async def test_kubectl_installs_updates_rolls_back_and_deletes_everything(
         assert {image.rpartition(":")[2] for image in await images(product)} == {tag}
 
     await pad.end_pod()
+    await clone.type(block(UNINSTALL, "Keep the pairings", containing="kubectl"))
     await clone.type(block(UNINSTALL, "Delete everything"))
     assert NAMESPACE not in json.dumps(await pad.api.list(NAMESPACES))
 
@@ -255,6 +247,7 @@ async def test_helm_installs_updates_rolls_back_updates_from_a_registry_and_unin
 ):
     await prepare_node(clone, "first")
     await clone.type(block(INSTALL, "Several nodes"))
+    await clone.type(block(OTHER_TOOLS, "Create the namespace"))
     commands = block(OTHER_TOOLS, "With Helm")
     await clone.type(commands)
     await asyncio.to_thread(wait_until_rolled_out, node)
@@ -274,4 +267,3 @@ async def test_helm_installs_updates_rolls_back_updates_from_a_registry_and_unin
     await pad.end_pod()
     await clone.type(block(UNINSTALL, "Keep the pairings", containing="helm"))
     await assert_uninstalled_with_the_bond_kept(pad)
-    await release_the_objects(clone)

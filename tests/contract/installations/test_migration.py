@@ -17,7 +17,7 @@ from draplugin.kube import PODS, SECRETS
 from harness.scenario import go_operator
 from harness.scenario.go_operator import GoOperator
 from harness.scenario.guest_programs import READER
-from harness.scenario.installation import CRDS, PRODUCT, delete_everything, install
+from harness.scenario.installation import CRDS, PRODUCT, RELAY, delete_everything, install
 from harness.scenario.plugin import expect, succeed
 from harness.scenario.scenario import condition
 from harness.scenario.steps import same_descriptors
@@ -90,8 +90,10 @@ async def test_a_gamepad_and_a_remote_return_at_a_press_and_reach_a_pod(
     await pad.start_pod()
     await pad.sleep()
     files = {controller.name: await go_files(controller) for controller in (pad, remote)}
-    # The pod stays, to stand for a pod of the Go operator, whose cluster has no such policy.
-    node.kubectl("delete", "validatingadmissionpolicy", "uninstall.bluetooth.liken.sh")
+    # The pod stays, to stand for a pod of the Go operator, so the relay must not wait for it.
+    node.kubectl("delete", "daemonset", RELAY, "-n", NAMESPACE, "--cascade=orphan")
+    relay = ("pods", "-n", NAMESPACE, f"--selector=app.kubernetes.io/name={RELAY}")
+    await asyncio.to_thread(node.kubectl, "delete", *relay, "--grace-period=1")
     await asyncio.to_thread(delete_everything, node)
 
     go = GoOperator(node.kubectl, pad.adapter, node.name)

@@ -36,6 +36,7 @@ from harness.scenario.scenario import DUALSENSE, KEYS, PHYS_PREFIX, Scenario
 from harness.scenario.steps import button_down, same_descriptors, turn_on
 from harness.scenario.system import DEPLOY, NAMESPACE
 from harness.scenario.waiting import until_objects
+from harness.waiting import wait_until
 
 from ..play.test_players import deploy
 from ..play.test_switched_on import exchanged, paired
@@ -93,6 +94,9 @@ def installed(
     subprocess.run(["modprobe", "--remove", "rfcomm"], check=True)
     install(node_in_guest, *earlier)
     yield
+    # The policy of 0.7.0 refuses an uninstallation until the operator has reported this.
+    claims = ("get", "peripherals", "--output=jsonpath={.items[*].status.claims[*]}")
+    wait_until(lambda: node_in_guest.kubectl(*claims), "no claim in use", accept="".__eq__)
     uninstall(node_in_guest)
     subprocess.run(["modprobe", "rfcomm"], check=True)
     KEYS.unlink()

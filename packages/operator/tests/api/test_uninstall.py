@@ -1,4 +1,4 @@
-"""Uninstalling as docs/how-to/uninstall.md says: it ends, and no device is unpaired."""
+"""Deleting the CRDs: the deletion ends, and no device is unpaired."""
 
 from __future__ import annotations
 
@@ -10,9 +10,8 @@ import pytest
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 from draplugin.kube import SECRETS
 
-from harness.cluster.kubectl import Kubectl, KubectlError
+from harness.cluster.kubectl import Kubectl
 from harness.scenario.system import install
-from harness.waiting import wait_until
 
 from .conftest import PAD, RADIO, System
 from .test_operator import ALL, DEVICE, delivered, pair, prepare, reason, taints
@@ -37,20 +36,6 @@ async def shell(kubectl: Kubectl, line: str) -> asyncio.subprocess.Process:
     return await asyncio.create_subprocess_shell(line, env=environment)
 
 
-def remove_the_guard(kubectl: Kubectl) -> None:
-    """Allow deleting the kinds under a claim, as in an installation without the policy."""
-    kubectl("delete", "validatingadmissionpolicybinding", "uninstall.bluetooth.liken.sh")
-
-    def is_allowed() -> bool:
-        try:
-            kubectl(*DELETE.split()[1:], "--dry-run=server")
-        except KubectlError:
-            return False
-        return True
-
-    wait_until(is_allowed, "the API server to drop the policy")
-
-
 async def test_deleting_the_kinds_ends_and_a_new_installation_finds_every_controller(
     system: System, kubectl: Kubectl
 ) -> None:
@@ -60,7 +45,6 @@ async def test_deleting_the_kinds_ends_and_a_new_installation_finds_every_contro
     await delivered(system, ALL)
     secret = await system.api.get(SECRETS, SECRET, system.config.namespace)
     system.bluez.calls.clear()
-    await asyncio.to_thread(remove_the_guard, kubectl)
 
     deleting = await shell(kubectl, DELETE)
     assert await asyncio.wait_for(deleting.wait(), TIMEOUT) == 0

@@ -81,7 +81,7 @@ class PeripheralStatus:
     possible_players: tuple[int, ...] = renamed("possiblePlayers", ())
     last_connected_at: str = renamed("lastConnectedAt", "")
     secret: str = ""
-    # The policies in deploy/crds/removal.yaml protect this namespace and the installation in it.
+    # A policy in deploy/crds/removal.yaml refuses to delete this namespace.
     operator_namespace: str = renamed("operatorNamespace", "")
     paired_at: str = renamed("pairedAt", "")
     request: str = ""

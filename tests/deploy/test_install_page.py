@@ -22,8 +22,10 @@ DELETE_EVERYTHING = block(UNINSTALL_PAGE, "Delete everything")
 
 @pytest.fixture
 def kubectl(empty_cluster):
-    """kubectl for an empty cluster with one labelled node."""
-    kubectl = empty_cluster.kubectl
+    return with_labelled_node(empty_cluster.kubectl)
+
+
+def with_labelled_node(kubectl):
     kubectl.apply({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "here"}})
     kubectl.shell(block(KUBECTL_PAGE, "Prepare the nodes").replace("NODE", "here"))
     return kubectl

@@ -8,6 +8,8 @@ from collections.abc import Callable
 
 import pytest
 
+from harness import releases
+from harness.cluster.namespace import ANNOTATIONS, LABELS, NAMESPACE
 from harness.pages import block
 from harness.scenario.installer import BOOT_ID, NAME, RADIO_LABEL, InstallerNode, tags
 from tools.manifests import CRDS, INSTALL
@@ -25,6 +27,9 @@ def test_the_block_in_the_readme_prepares_the_node_and_installs(node):
     assert node.pinned() == node.running()
     assert node.kubectl.get("node", NAME)["metadata"]["labels"][RADIO_LABEL] == "true"
     node.kubectl("get", "deviceclass", "bluetooth-input")
+    namespace = node.kubectl.get("namespace", NAMESPACE)["metadata"]
+    assert namespace["labels"].items() >= LABELS.items()
+    assert namespace["annotations"].items() >= ANNOTATIONS.items()
     assert node.is_prepared()
     assert node.calls("systemctl mask") == ["systemctl mask --now bluetooth.service"]
     blocked = [file.read_text() for file in sorted(node.folder.glob("class/rfkill/*/soft"))]
@@ -52,6 +57,26 @@ def test_changed_source_replaces_the_pods_and_the_earlier_images_stay_for_a_roll
     node.change_source("third")
     node.succeed("./install")
     assert node.pinned() == first | node.running()
+
+
+def test_an_update_from_0_7_0_and_its_rollback_keep_the_namespace(node):
+    def install(folder):
+        """Return the pod templates, and whether the obsolete binding exists."""
+        node.succeed(f"{folder}/install")
+        metadata = node.kubectl.get("namespace", NAMESPACE)["metadata"]
+        assert metadata["labels"].items() >= LABELS.items()
+        assert metadata["annotations"].items() >= ANNOTATIONS.items()
+        bindings = node.kubectl("get", "validatingadmissionpolicybindings", "--output=name")
+        daemonsets = node.kubectl.get("daemonsets", "-n", NAMESPACE)["items"]
+        return [item["spec"]["template"] for item in daemonsets], "/uninstall." in bindings
+
+    earlier = releases.check_out("0.7.0", node.clone / "earlier")
+    shutil.copytree(node.clone / "packages", earlier / "packages")
+    before = install("./earlier")
+    assert before[1]
+    pods, has_binding = install(".")
+    assert (pods == before[0], has_binding) == (False, False)
+    assert install("./earlier") == before
 
 
 def test_an_untested_bluez_is_named_with_the_way_back_before_anything_is_replaced(node):

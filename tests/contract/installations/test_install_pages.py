@@ -245,7 +245,7 @@ async def test_kubectl_installs_updates_rolls_back_and_deletes_everything(
 async def test_helm_installs_updates_rolls_back_updates_from_a_registry_and_uninstalls(
     clone, pad, product, node, published
 ):
-    await prepare_node(clone, "first")
+    earlier = await prepare_node(clone, "first")
     await clone.type(block(INSTALL, "Several nodes"))
     await clone.type(block(OTHER_TOOLS, "Create the namespace"))
     commands = block(OTHER_TOOLS, "With Helm")
@@ -257,8 +257,8 @@ async def test_helm_installs_updates_rolls_back_updates_from_a_registry_and_unin
     from_registry = update.replace("charts/", f"--plain-http oci://{published}/charts/")
     for command, expected in [
         (f"{update} --set images.tag={tag}", f"docker.io/library/{RELAY}:{tag}"),
-        (f"helm rollback bluetooth -n {NAMESPACE}", build.reference(RELAY)),
-        (from_registry, f"{published}/{RELAY}:{build.version()}"),
+        (f"{update} --set images.tag={earlier}", f"docker.io/library/{RELAY}:{earlier}"),
+        (f"{from_registry} --set images.tag=", f"{published}/{RELAY}:{build.version()}"),
     ]:
         async with replacing_the_pods(pad, product):
             await clone.type(command)

@@ -17,9 +17,9 @@ from .test_install_page import (
     assert_namespace_is_prepared,
     label_refusal,
     pair_and_play,
-    with_labelled_node,
     refusal,
     remaining,
+    with_labelled_node,
 )
 
 pytestmark = [pytest.mark.api, pytest.mark.timeout(900)]
@@ -30,6 +30,7 @@ WITH_HELM = block(PAGE, "With Helm").strip()
 WITH_KUSTOMIZE = block(PAGE, "With kubectl")
 WITH_FILES = block(KUBECTL_PAGE, "With kubectl")
 CLIENT_SIDE = WITH_FILES.replace(" --server-side", "")
+FORCED = WITH_KUSTOMIZE.replace("--server-side", "--server-side --force-conflicts")
 
 
 @pytest.fixture
@@ -64,7 +65,13 @@ def assert_keys_are_protected(kubectl):
     assert "contains the keys" in refusal(kubectl, "delete", "namespace", NAMESPACE)
 
 
+def assert_rolled_back(kubectl):
+    wait_until(lambda: relay_refusal(kubectl), "the refusal of 0.7.0")
+    assert_keys_are_protected(kubectl)
+
+
 def assert_updated(kubectl):
+    """The API server reads a changed policy only after a moment."""
     wait_until(lambda: relay_refusal(kubectl), "no refusal", accept="".__eq__)
     assert "claim default/game still has" in label_refusal(kubectl)
     assert_keys_are_protected(kubectl)
@@ -75,7 +82,7 @@ def assert_updated(kubectl):
     [
         pytest.param(WITH_FILES, WITH_KUSTOMIZE, id="as in the manual"),
         pytest.param(CLIENT_SIDE, CLIENT_SIDE, id="client-side"),
-        pytest.param(CLIENT_SIDE, WITH_FILES, id="client-side at first"),
+        pytest.param(CLIENT_SIDE, FORCED, id="client-side at first"),
     ],
 )
 def test_kubectl_updates_and_rolls_back(kubectl, earlier, first, later):
@@ -90,7 +97,7 @@ def test_kubectl_updates_and_rolls_back(kubectl, earlier, first, later):
 
     kubectl.shell(later, earlier)
     assert (pods(kubectl), remaining(kubectl)) == before
-    assert_keys_are_protected(kubectl)
+    assert_rolled_back(kubectl)
 
 
 def test_helm_updates_rolls_back_and_uninstalls_under_a_pod(kubectl, earlier, with_helm):
@@ -115,9 +122,10 @@ def test_helm_updates_rolls_back_and_uninstalls_under_a_pod(kubectl, earlier, wi
 
     install(earlier, "earlier")
     assert installed() == before
-    assert_keys_are_protected(kubectl)
+    assert_rolled_back(kubectl)
 
     install(ROOT, "later")
+    assert_updated(kubectl)
     kubectl.shell(with_helm(block(UNINSTALL_PAGE, "Keep the pairings", containing="helm")))
     assert pods(kubectl) == []
     assert_keys_are_protected(kubectl)

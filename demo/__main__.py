@@ -22,13 +22,13 @@ from demo import commands, keep
 from demo.cues import DONE, Cue
 from demo.printer import StepPrinter
 from demo.watch import DemoError, Watch
-from harness.cluster.namespace import create_namespace
 from harness import builds
 from harness.cluster import controlplane
 from harness.cluster.binaries import build
 from harness.cluster.client import ApiClient
 from harness.cluster.controlplane import ControlPlane
 from harness.cluster.kubectl import KubectlError
+from harness.cluster.namespace import create_namespace
 from harness.cluster.node import runner as node
 from harness.cluster.plugin import prepare_guest
 from harness.cluster.processes import ComponentDiedError

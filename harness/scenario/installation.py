@@ -13,9 +13,9 @@ from typing import Any, TextIO
 from draplugin.kube import PODS, Api, Object
 
 from harness.cluster.namespace import create_namespace
-from harness.pages import block
 from harness.cluster.node.config import PODS_CGROUP
 from harness.cluster.node.runner import Node
+from harness.pages import block
 from harness.scenario.memory import Memory, read_memory
 from harness.scenario.system import DEPLOY, NAMESPACE
 from harness.scenario.waiting import until_objects

@@ -20,11 +20,11 @@ from typing import Any
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 from draplugin.kube import LEASES, NODES, SECRETS, AlreadyExists, Api, NotFound
 
-from harness.cluster.namespace import NAMESPACE as NAMESPACE
-from harness.cluster.namespace import create_namespace
 from harness.bluetooth.virtualnode import BONDS, WHOLE_GUEST, VirtualNode
 from harness.cluster.client import ApiClient
 from harness.cluster.kubectl import Kubectl
+from harness.cluster.namespace import NAMESPACE as NAMESPACE
+from harness.cluster.namespace import create_namespace
 from harness.vm.daemon import Daemon
 
 REPOSITORY = Path(__file__).parents[2]

@@ -14,10 +14,10 @@ from typing import Any
 
 import pytest
 
-from harness.cluster.namespace import create_namespace
 from harness.cluster import controlplane
 from harness.cluster.client import DRY_RUN, ApiClient, Object
 from harness.cluster.controlplane import ControlPlane
+from harness.cluster.namespace import create_namespace
 from harness.cluster.plugin import binaries
 from tools import manifests
 from tools.manifests import CRDS, INSTALL, INSTALL_LIKEN

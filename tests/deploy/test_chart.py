@@ -53,11 +53,6 @@ def comparable(text):
     return objects
 
 
-UNINSTALL_GUARDS = (
-    ("ConfigMap", "bluetooth-uninstall"),
-    ("ValidatingAdmissionPolicyBinding", "helm-hook.bluetooth.liken.sh"),
-    ("ValidatingAdmissionPolicyBinding", "helm-record.bluetooth.liken.sh"),
-)
 EVERYTHING = dict.fromkeys(
     (
         "encryptedKeys",
@@ -119,8 +114,6 @@ def test_the_chart_renders_what_kustomize_builds(
             "helm.sh/resource-policy": "keep"
         }
     chart = comparable(rendered({**values, "crds": False, "deviceClass": False}))
-    for only_for_helm in UNINSTALL_GUARDS:
-        del chart[only_for_helm]
     assert chart == built
 
 

@@ -12,8 +12,8 @@ from bluetooth_operator.kinds.bond_secret import parse_secret
 from bluetooth_operator.kinds.peripheral import Peripheral
 from uinputrelay import AbsInfo, Snapshot
 
-from harness.cluster.namespace import create_namespace
 from harness.cluster import controlplane
+from harness.cluster.namespace import create_namespace
 from harness.pages import block
 from harness.scenario import go_operator
 from harness.scenario.go_operator import GoOperator

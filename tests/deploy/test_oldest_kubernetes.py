@@ -2,9 +2,9 @@
 
 import pytest
 
-from harness.cluster.namespace import create_namespace
 from harness.cluster import controlplane
 from harness.cluster.binaries import build
+from harness.cluster.namespace import create_namespace
 from tools import manifests
 from tools.manifests import CRDS, DEPLOY, INSTALL, INSTALL_LIKEN
 

@@ -8,10 +8,10 @@ from collections.abc import Iterator
 
 import pytest
 
-from harness.cluster.namespace import create_namespace
 from harness.cluster import components, controlplane
 from harness.cluster.controlplane import ControlPlane
 from harness.cluster.kubectl import Kubectl
+from harness.cluster.namespace import create_namespace
 from harness.cluster.plugin import binaries
 from harness.waiting import wait_until
 from tools.manifests import CRDS, DEPLOY

@@ -9,10 +9,10 @@ from functools import partial
 import pytest
 from kubectl_bluetooth.model.workloads import RESTART_POLICY, RESTARTER
 
-from harness.cluster.namespace import create_namespace
 from harness.cluster import controlplane
 from harness.cluster.binaries import build
 from harness.cluster.client import DRY_RUN, ApiClient
+from harness.cluster.namespace import create_namespace
 from harness.cluster.plugin import new_namespace
 from harness.scenario import web
 from harness.waiting import wait_until

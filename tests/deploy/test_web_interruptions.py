@@ -13,9 +13,9 @@ from urllib.parse import urlencode
 
 import pytest
 
-from harness.cluster.namespace import create_namespace
 from harness.cluster import controlplane, standin
 from harness.cluster.client import ApiClient
+from harness.cluster.namespace import create_namespace
 from harness.cluster.plugin import binaries, new_namespace
 from harness.cluster.scheduling import NODES
 from harness.scenario import web

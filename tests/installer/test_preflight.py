@@ -2,8 +2,8 @@
 
 import pytest
 
-from harness.scenario.installer import NAME, InstallerNode
 from harness.cluster.namespace import create_namespace
+from harness.scenario.installer import NAME, InstallerNode
 
 pytestmark = [pytest.mark.api, pytest.mark.timeout(900)]
 

@@ -77,8 +77,8 @@ def test_undo_is_not_stopped_by_ended_claims_that_no_operator_has_removed(node, 
     assert "The pairings and the chosen components stay" in node.succeed("./install undo")
     assert bool(kubectl.get("daemonsets", "-A")["items"]) is not is_last
     in_kitchen = kubectl.get("peripheral", "a0-ab-51-33-b7-01")["status"]
-    assert ("claims" in in_kitchen) is not is_last
-    kubectl("delete", "peripherals", "--all")  # or the fixture could not delete the DaemonSets
+    assert in_kitchen["claims"] == ["default/pad"]
+    kubectl("delete", "peripherals", "--all")
 
 
 def test_undo_leaves_the_operator_to_the_other_nodes(node):

@@ -65,6 +65,13 @@ def write_as_go(file, name, edits):
     file.write_text(json.dumps(spec | {"devices": [{"name": name, "containerEdits": edits}]}))
 
 
+def end_the_relay(node):
+    """End the relay without letting it wait for the containers that have its devices."""
+    node.kubectl("delete", "daemonset", RELAY, "-n", NAMESPACE, "--cascade=orphan")
+    selector = f"--selector=app.kubernetes.io/name={RELAY}"
+    node.kubectl("delete", "pods", selector, "-n", NAMESPACE, "--grace-period=1")
+
+
 async def go_files(controller):
     secret = await controller.api.get(SECRETS, f"bluetooth-bond-{controller.name}", NAMESPACE)
     files = {name: base64.b64decode(value) for name, value in secret["data"].items()}
@@ -90,10 +97,8 @@ async def test_a_gamepad_and_a_remote_return_at_a_press_and_reach_a_pod(
     await pad.start_pod()
     await pad.sleep()
     files = {controller.name: await go_files(controller) for controller in (pad, remote)}
-    # The pod stays, to stand for a pod of the Go operator, so the relay must not wait for it.
-    node.kubectl("delete", "daemonset", RELAY, "-n", NAMESPACE, "--cascade=orphan")
-    relay = ("pods", "-n", NAMESPACE, f"--selector=app.kubernetes.io/name={RELAY}")
-    await asyncio.to_thread(node.kubectl, "delete", *relay, "--grace-period=1")
+    # The pod stays, to stand for a pod of the Go operator.
+    await asyncio.to_thread(end_the_relay, node)
     await asyncio.to_thread(delete_everything, node)
 
     go = GoOperator(node.kubectl, pad.adapter, node.name)

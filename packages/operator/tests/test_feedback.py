@@ -144,8 +144,6 @@ async def test_an_observer_cannot_move_the_motors_or_set_the_lights(build):
 async def test_what_has_no_effect_gives_one_event_and_no_refusal(build, present, parameters, note):
     node = Node(build, present)
     await node.handler.prepare(claim(PAD, parameters))
-    node.prepared = (build.claim("c1", nodes=[present]),)
-    await node.handler.prepare(claim(PAD, parameters))
     (event,) = node.events
     assert note in event.replace(build.pad_address.colons, "A")
 

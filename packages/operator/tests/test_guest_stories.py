@@ -45,6 +45,24 @@ def watched(home):
     return {watch.kind for watch in home.node.network.watches} & {"DeviceClass", "DeviceTaintRule"}
 
 
+async def test_a_repeated_prepare_keeps_the_numbers_that_a_running_container_has(models, tmp_path):
+    """After its restart, the kubelet prepares a shared claim again for the second pod."""
+    async with household(tmp_path) as home:
+        game = await play(home)
+        node, pad = home.node, game.pad.address
+
+        def reserved():
+            return {it.minor for it in node.relay.desired.reserved if it.address == pad.colons}
+
+        of_container = reserved()
+        node.relay.restart()
+        assert await until(lambda: of_container < reserved(), 10)
+        await node.kubelet.prepare(game.claim)
+        await asyncio.sleep(10)  # of the simulated clock
+        assert of_container < reserved()
+        assert "node-moved" in home.fleet.taints(node, pad.dashes)
+
+
 @pytest.mark.parametrize("ending", ["kill", "delete_pod"])
 async def test_a_new_operator_never_tells_the_relay_less_and_repeats_no_event(
     models, tmp_path, ending

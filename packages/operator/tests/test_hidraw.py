@@ -143,13 +143,6 @@ async def test_a_claim_is_refused_unless_the_relay_has_a_new_device_for_it(build
     assert not desired_state(node.observe()).peripherals[0].hidraw
 
 
-async def test_the_kubelet_can_prepare_the_claim_again(build):
-    node = Node(build)
-    first = await node.prepare(asking())
-    node.created = replace(DEVICE, reserved=True)
-    assert await node.handler.prepare(asking()) == [first]
-
-
 @pytest.mark.parametrize(
     ("later", "why"),
     [

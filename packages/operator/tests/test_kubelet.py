@@ -59,9 +59,13 @@ async def test_a_claim_on_a_controller_gets_its_mirrors_and_is_recorded(build: A
     ]
 
 
-async def test_a_claim_can_be_prepared_again(build: Any) -> None:
-    world = build.world(device=build.pad())
-    assert await prepared(world, claim()) == await prepared(world, claim())
+async def test_a_repeated_prepare_returns_the_record_whatever_has_changed(build: Any) -> None:
+    """A running pod has the recorded device files, players and hidraw device."""
+    record = [await prepared(build.world(device=build.pad()), claim())]
+    handler = controller_handler(
+        lambda: pytest.fail("the present state must not matter"), recorded={"c1": record}.get
+    )
+    assert await handler.prepare(claim(PAD, {"inputs": ["nonsense"]})) == record
 
 
 async def test_a_claim_waits_until_the_mirrors_of_the_last_claim_are_replaced(build: Any) -> None:

@@ -153,14 +153,6 @@ def test_the_peripheral_has_the_player_number_even_beyond_the_four_lights(
     assert status_of(build.world(device=build.pad(), prepared=(claimed,))).player == player
 
 
-async def test_the_places_stay_when_the_kubelet_asks_again(build):
-    parameters = NAMED | {"order": "connected"}
-    _, records = await prepare(home(build, on=HIGH), parameters, LOW, HIGH)
-    by_address = tuple(sorted(records, key=lambda each: each.address))
-    _, again = await prepare(home(build, on=LOW, prepared=by_address), parameters, LOW, HIGH)
-    assert players(again) == players(records)
-
-
 @pytest.mark.parametrize(("counts", "folders"), [((4, 1), ["pad", "pad-1"]), ((1,), ["pad"])])
 async def test_a_lone_pad_has_both_names_if_there_could_have_been_more(build, counts, folders):
     (device,), (record,) = await prepare(home(build, on=LOW), NAMED, LOW, counts=counts)

@@ -111,7 +111,6 @@ def test_a_running_pod_loses_a_shared_device_with_letters_and_is_told(name):
     assert warning.note.endswith("""--type merge -p '{"spec": {"sharedWithNode": false}}'""")
     assert planned.health == {PAD.dashes: (False, warning.note)}
     assert "NoExecute" not in [taint.effect for taint in planned.devices[0].taints]
-    assert refusal(world, claim_of("games", "of-games")) == "", "the kubelet may ask again"
     assert refusal(world, claim_of("games", admin_access=True))
 
 

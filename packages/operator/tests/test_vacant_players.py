@@ -59,7 +59,10 @@ class Node:
         self.guests = set()
         self.mirrors = {HIGH.colons: self.new_mirror(), LOW.colons: self.new_mirror()}
         self.warn = AsyncMock()
-        self.handler = controller_handler(self.observe, self.changed, tmp_path, self.warn)
+        self.files = {}
+        self.handler = controller_handler(
+            self.observe, self.changed, tmp_path, self.warn, self.files.get
+        )
 
     def new_mirror(self):
         self.last += 1
@@ -99,7 +102,7 @@ class Node:
         return self.devices
 
     def store(self, devices):
-        self.devices = tuple(devices)
+        self.devices = self.files[REF.uid] = tuple(devices)
         records = tuple(prepared_controllers([PreparedClaim(REF, self.devices)]))
         self.world = replace(self.world, prepared=records)
         self.changed()

@@ -16,8 +16,9 @@ def ignore(*_):
     pass
 
 
-def controller_handler(observe, changed=ignore, cdi=NOWHERE, warn=None):
-    return ControllerHandler(observe, changed, cdi, warn or AsyncMock(), HealthReports("node-1"))
+def controller_handler(observe, changed=ignore, cdi=NOWHERE, warn=None, recorded=lambda _: ()):
+    health = HealthReports("node-1")
+    return ControllerHandler(observe, changed, cdi, warn or AsyncMock(), health, recorded)
 
 
 def action_handler(*clients, keyring=NO_KEYS, le_commands=None):

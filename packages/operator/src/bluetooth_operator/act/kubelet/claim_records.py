@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 from bluezclient import Address
 from draplugin import Allocation, Claim
 from uinputrelay import NodeState
@@ -23,15 +21,8 @@ from .claim_refusals import address_of
 
 
 def records_of(world: World, claim: Claim) -> list[PreparedController]:
-    """Return a record without device files for each controller of a claim. Raises Refused.
-
-    The kubelet can ask again for a claim whose pod runs, and annotations can be changed. That pod
-    has the device files of its vacant players and no others, so its recorded players stay.
-    """
+    """Return a record without device files for each controller of a claim. Raises Refused."""
     records = [_record(world, claim, allocation) for allocation in controllers_of(claim)]
-    earlier = {old.address: old for old in world.prepared if old.claim.uid == claim.uid}
-    if earlier:
-        return [_with_room_of(earlier.get(new.address, new), new) for new in records]
     gamepads = {
         record.address: joysticks_of(world, record.address)[0].snapshot
         for record in records
@@ -80,11 +71,4 @@ def _record(world: World, claim: Claim, allocation: Allocation) -> PreparedContr
         group=allocation.request if options or takes_part(parameters, *facts) else "",
         js_number=js_number,
         guest_options=options,
-    )
-
-
-def _with_room_of(old: PreparedController, new: PreparedController) -> PreparedController:
-    vacant = tuple(replace(player, nodes=(), joysticks=()) for player in old.vacant)
-    return replace(
-        new, group=old.group or new.group, guest_options=old.guest_options, vacant=vacant
     )

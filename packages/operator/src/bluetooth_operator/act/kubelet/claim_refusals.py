@@ -72,13 +72,7 @@ def refuse_unusable(world: World, claim: Claim, allocation: Allocation) -> None:
 
 
 def _refuse_wrong_reader(world: World, claim: Claim, address: Address) -> None:
-    """Raise Refused if the pods of a claim may not read a controller, even with admin access.
-
-    The kubelet can ask again for a claim whose pod runs. That pod keeps its other controllers, and
-    the relay withholds the input of this one.
-    """
-    if any(claimed.claim.uid == claim.uid for claimed in world.claims_on(address)):
-        return
+    """Raise Refused if the pods of a claim may not read a controller, even with admin access."""
     if is_unread(world, address):
         message = f"The operator has not read the Peripheral of {address} yet. It is starting."
         raise Refused(message, "ApiUnavailable")

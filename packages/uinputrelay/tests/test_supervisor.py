@@ -18,6 +18,8 @@ from typing import IO
 
 import pytest
 from uinputrelay import DesiredState
+from uinputrelay._handover import in_use
+from uinputrelay._handover.store import DescriptorStore
 from uinputrelay._protocol import desired_line
 
 # Prints what it does. The first relay creates a pipe; the next ones print what they read from it.
@@ -205,6 +207,7 @@ import asyncio, logging, os, socket, sys, threading
 from pathlib import Path
 from uinputrelay import Observed
 from uinputrelay._daemon import Daemon, listen
+from uinputrelay._handover import in_use
 from uinputrelay._handover.store import HANDOFF
 from uinputrelay._handover.supervisor import Supervisor
 from uinputrelay._serve import _serve_until_stopped
@@ -213,7 +216,7 @@ path, word = sys.argv[1:]
 logging.basicConfig(stream=sys.stdout, level=logging.INFO, format="%(message)s")
 
 class Engine:
-    has_reserved_numbers = word != "unused"
+    has_reserved_numbers = word not in ("unused", "watching")
     stopped = threading.Event()
     run, stop = stopped.wait, stopped.set
     def watch(self, publish): self.publish = publish
@@ -225,14 +228,20 @@ class Engine:
         self.publish(Observed((), desired_digest=desired.digest))
 
 def relay(store):
+    if not store.inherited:
+        store.take_over(path)
+    watched = in_use.watch(path + ".in-use", store) if word == "watching" else None
     store.socket(HANDOFF, lambda: listen(Path(path), kind=socket.SOCK_SEQPACKET)).close()
     out, into = os.pipe()
     store.keep("pipe", out, b"record")
     store.keep("into", into)
     os.write(into, word.encode())
-    alive = lambda: print("running", os.getpid(), flush=True)
+    def alive():
+        store.report_alive()
+        print("running", os.getpid(), flush=True)
     daemon = Daemon(Engine(), path + ".clients", on_alive=alive)
-    asyncio.run(_serve_until_stopped(daemon, store.channel, 1 if word == "short" else 600))
+    linger = 1 if word == "short" else 600
+    asyncio.run(_serve_until_stopped(daemon, store.channel, linger, watched, "End the game."))
     return 0
 
 sys.exit(Supervisor(relay).run())
@@ -279,3 +288,100 @@ def test_a_waiting_relay_ends_with_the_last_reservation(start: Start, path: Path
         client.connect(f"{path}.clients")
         client.sendall(desired_line(DesiredState()))
         assert process.parent.wait(30) == 0
+
+
+def container(path: Path) -> IO[bytes]:
+    """Stand in for a container: an open descriptor keeps the in-use file alive, as a mount does."""
+    return Path(f"{path}.in-use").open("rb")
+
+
+def assert_that_it_waits(process: Process) -> None:
+    """Read the log up to the message about the containers. A relay that ends does not write it."""
+    lines = (line for line in iter(process.line, "") if not line.startswith("running"))
+    assert next(lines).endswith("next input devices of this machine. End the game.")
+
+
+def test_without_a_successor_a_relay_ends_with_the_last_container(start: Start, path: Path) -> None:
+    process = start("watching", LINGERING)
+    process.relay()
+    with container(path):
+        process.parent.terminate()
+        assert_that_it_waits(process)
+        with pytest.raises(FileNotFoundError):
+            container(path)
+        with socket.socket(socket.AF_UNIX) as client:
+            client.connect(f"{path}.clients")
+            client.sendall(desired_line(DesiredState()))
+            assert client.recv(1), "the relay still serves its client"
+    assert process.parent.wait(30) == 0
+
+
+def test_without_a_container_a_relay_does_not_wait(start: Start) -> None:
+    process = start("watching", LINGERING)
+    process.relay()
+    assert process.end() == 0
+    assert "waiting" not in process.output.read()
+
+
+def test_a_late_successor_takes_over_and_waits_for_the_same_container(
+    start: Start, path: Path
+) -> None:
+    first = start("watching", LINGERING)
+    first.relay()
+    with container(path):
+        first.parent.terminate()
+        assert_that_it_waits(first)
+        second = start("watching", LINGERING)
+        second.relay()
+        assert first.parent.wait(30) == 0
+        container(path).close()
+        second.parent.terminate()
+        assert_that_it_waits(second)
+    assert second.parent.wait(30) == 0
+
+
+def test_a_replaced_relay_does_not_wait_and_leaves_the_file(start: Start, path: Path) -> None:
+    first = start("watching", LINGERING)
+    first.relay()
+    with container(path):
+        start("watching", LINGERING).relay()
+        assert first.end() == 0
+        container(path).close()
+
+
+def test_a_relay_that_crashes_while_it_waits_goes_on_waiting(start: Start, path: Path) -> None:
+    process = start("watching", LINGERING)
+    relay = process.relay()
+    with container(path):
+        process.parent.terminate()
+        assert_that_it_waits(process)
+        os.kill(relay, signal.SIGKILL)
+        assert_that_it_waits(process)
+    assert process.parent.wait(30) == 0
+
+
+def test_sigterm_between_two_relays_does_not_end_the_mirrors(start: Start, path: Path) -> None:
+    signals_itself = "Supervisor._pause = lambda *_: signal.raise_signal(signal.SIGTERM)"
+    process = start(
+        "watching", LINGERING.replace("sys.exit(", f"import signal\n{signals_itself}\nsys.exit(")
+    )
+    relay = process.relay()
+    with container(path):
+        os.kill(relay, signal.SIGKILL)
+        assert_that_it_waits(process)
+    assert process.parent.wait(30) == 0
+
+
+def test_a_shutdown_does_not_wait_for_a_container(start: Start, path: Path) -> None:
+    process = start("watching", LINGERING)
+    relay = process.relay()
+    with container(path):
+        process.parent.terminate()
+        os.kill(relay, signal.SIGTERM)
+        assert process.parent.wait(30) == 0
+
+
+def test_the_in_use_file_is_empty_and_only_its_owner_can_read_it(tmp_path: Path) -> None:
+    file = tmp_path / "in-use"
+    os.close(in_use.watch(str(file), DescriptorStore()).fd)
+    assert (file.stat().st_size, file.stat().st_mode) == (0, 0o100400)

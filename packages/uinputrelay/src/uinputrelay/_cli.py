@@ -169,6 +169,19 @@ def _add_serve(serve: argparse.ArgumentParser) -> None:
         "most this time, so that another relay can take over (default: %(default)s)",
     )
     serve.add_argument(
+        "--in-use-file",
+        default="",
+        metavar="FILE",
+        help="create this empty file. If the parent process gets SIGTERM and no other relay takes "
+        "over, go on for as long as a container has the file mounted",
+    )
+    serve.add_argument(
+        "--in-use-advice",
+        default="",
+        metavar="TEXT",
+        help="add this text to the log message about such a container",
+    )
+    serve.add_argument(
         "--health",
         type=Path,
         default=DIRECTORY,

@@ -317,13 +317,15 @@ class Observed:
 
     ``desired_digest`` is the digest of the desired state that was applied last, empty before the
     first one. ``placeholders`` are the minor numbers that placeholder devices occupy. ``instance``
-    changes with each start of the relay.
+    changes with each start of the relay. ``in_use_file`` is the file that a container has to mount
+    so that the relay does not end before it, or empty if the relay has no such file.
     """
 
     peripherals: tuple[PeripheralState, ...] = ()
     placeholders: Annotated[tuple[DeviceNumber, ...], Meta(max_length=MAX_RESERVED)] = ()
     desired_digest: ShortText = ""
     instance: ShortText = field(default="", compare=False, kw_only=True)
+    in_use_file: Text = field(default="", kw_only=True)
 
     def to_mapping(self) -> dict[str, object]:
         """Return the members of the JSON object."""
@@ -350,6 +352,7 @@ class Observed:
             "placeholders": list(self.placeholders),
             "desired_digest": self.desired_digest,
             "instance": self.instance,
+            **_present(in_use_file=self.in_use_file),
         }
 
     @classmethod

@@ -78,6 +78,7 @@ class Engine:
       peripherals that are not ``exclusive``.
     * ``grabs`` is the listening socket on which bluetoothd asks whether it can deliver the first
       keys of a device (see ``_inputs.grabs``).
+    * ``in_use_file`` is only reported in the observed state.
     """
 
     def __init__(
@@ -93,6 +94,7 @@ class Engine:
         store: DescriptorStore | None = None,
         udev_rule: UdevRule | None = None,
         grabs: socket.socket | None = None,
+        in_use_file: str = "",
     ) -> None:
         require_64_bits()
         self._select = select
@@ -106,6 +108,7 @@ class Engine:
         self._desired = DesiredState()
         self._digest = ""
         self._instance = os.urandom(16).hex()
+        self._in_use_file = in_use_file
         self._reported: Observed | None = None
         self._store = store or DescriptorStore()
         self._kept_inputs = KeptInputs(self._store)
@@ -189,6 +192,7 @@ class Engine:
             placeholders=self._mirrors.placeholders,
             desired_digest=self._digest,
             instance=self._instance,
+            in_use_file=self._in_use_file,
         )
 
     def step(self, timeout: float = 0) -> None:

@@ -8,6 +8,8 @@
 At SIGTERM, this process sends END_REQUEST to the relay, which may go on for a while so that another
 relay can take over. A relay that gets SIGTERM itself ends at once. A container runtime signals only
 this process, whereas systemd signals every process when the node shuts down (systemd.kill(5)).
+If the relay crashes after SIGTERM while a container has its devices (see ``in_use.py``), it is
+restarted and gets END_REQUEST again.
 
 This process does nothing else, so that nothing can make it end. It imports as little as possible,
 because it runs on each node. It uses 5 MiB of private memory.
@@ -24,7 +26,7 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 
-from . import privileges
+from . import in_use, privileges
 from .store import HANDOFF, DescriptorStore, Kept, receive, send
 
 HANG = 180.0  # s without a packet, after which the relay is killed; as in deploy/base/probes.yaml
@@ -77,10 +79,9 @@ class Supervisor:
             with channel:
                 successor = self._serve(channel)
                 status = self._wait(channel)
-            self._child = 0
             if successor is not None:
                 self._hand_over(successor)
-            if self._is_ending:
+            if self._is_ending and (successor is not None or self._may_end(status)):
                 return 0
             if successor is not None:
                 _log("WARNING the other relay has ended; continuing")
@@ -89,6 +90,12 @@ class Supervisor:
             else:
                 _log(f"WARNING the relay ended with status {status}; restarting it")
                 self._pause(time.monotonic() - started)
+
+    def _may_end(self, status: int) -> bool:
+        """Return whether the mirrors may disappear, after the relay has ended with this status."""
+        watched = self._kept.get(in_use.IN_USE)
+        has_crashed = status != 0 and -status not in _ENDING
+        return not has_crashed or watched is None or in_use.release(watched)
 
     def _pause(self, lifetime: float) -> None:
         """Wait before the next start, if the last relay has ended soon after its own start."""
@@ -108,10 +115,11 @@ class Supervisor:
     def _end(self) -> None:
         """Handle SIGTERM: ask the relay to end, and end this process after it."""
         self._is_ending = True
-        if not self._child:
+        if self._child:
+            with suppress(ProcessLookupError):  # `waitpid` has just returned
+                os.kill(self._child, END_REQUEST)
+        elif in_use.IN_USE not in self._kept:
             raise SystemExit(0)
-        with suppress(ProcessLookupError):  # `_wait` has just returned
-            os.kill(self._child, END_REQUEST)
 
     def _serve(self, channel: socket.socket) -> socket.socket | None:
         """Store the descriptors that the relay sends, until it ends or hangs or another connects.
@@ -167,11 +175,14 @@ class Supervisor:
                 self._kept[name] = kept
         else:
             self._has_started = True
+            if self._is_ending and self._child:  # a restarted relay has not got the request yet
+                os.kill(self._child, END_REQUEST)
         return True
 
     def _wait(self, channel: socket.socket) -> int:
         """Wait for the end of the relay, receive what it has sent, and return its exit status."""
         _, status = os.waitpid(self._child, 0)
+        self._child = 0
         while self._receive(channel):
             pass
         return os.waitstatus_to_exitcode(status)

@@ -15,6 +15,7 @@ from . import (
     guests,
     hidraw_and_cable,
     identity,
+    in_use_file,
     installer,
     keys,
     logins,
@@ -33,6 +34,6 @@ def written() -> dict[str, bytes]:
     with TemporaryDirectory() as name:
         folder = Path(name)
         gamepad.write(folder)  # first, because it writes the key file
-        for module in (*others, guests, hidraw_and_cable, players, reservations):
+        for module in (*others, guests, hidraw_and_cable, in_use_file, players, reservations):
             module.write(folder)
         return layers.read(folder)

@@ -14,6 +14,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+from ..plan.claims.eviction_after_device_change import HOW_TO_RESTART
 from .bluetoothd_checks import (
     bluetoothd,
     build_warning,
@@ -159,6 +160,19 @@ def relay(facts: Facts) -> Iterator[Finding]:
         yield ok("The relay answers, and reads all input devices of the paired controllers.")
 
 
+def unprotected_pods(facts: Facts) -> Iterator[Finding]:
+    """Yield a warning for each claim whose pods the relay would not wait for before it ends."""
+    for claim in facts.files.unprotected:
+        pods = facts.cluster.pods.get(claim) if facts.cluster else None
+        named = f" ({', '.join(pods)})" if pods else ""
+        yield Finding(
+            "warning",
+            f"The pods of the claim {claim}{named} got their controllers from a release before"
+            " 0.8.0. If the relay leaves the node, they can read the node's next keyboard. Replace"
+            f" them after the update. {HOW_TO_RESTART}",
+        )
+
+
 def operator(facts: Facts) -> Iterator[Finding]:
     """Check that the operator is ready, and that it can write to the folders that it needs."""
     for folder in facts.files.read_only:
@@ -206,7 +220,7 @@ CHECKS = (
         other_daemons,
         apparmor,
     ),
-    *(cluster, crds, cdi, relay, operator, udev),
+    *(cluster, crds, cdi, relay, unprotected_pods, operator, udev),
 )
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import os
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import UTC, date, datetime
@@ -19,15 +19,19 @@ from typing import Any
 from bluezclient import Address, Client, State
 from bluezclient.kernel import Block, KernelRadio, blocks, kernel_radios, unresponsive_radios
 from bluezclient.storage import has_bluetooth_sockets
-from draplugin.kube import NODES, Api, ApiError, NotConfigured, NotFound
+from draplugin import ClaimRef
+from draplugin.driver.cdi import Store
+from draplugin.kube import NODES, RESOURCECLAIMS, Api, ApiError, NotConfigured, NotFound
 from uinputrelay import Client as RelayClient
 from uinputrelay import Observed
 
+from ..claims.in_use_file import lacks_in_use_file
 from ..config import Config
 from ..kinds.adapter import Adapter
 from ..kinds.json_conversion import RawObject
 from ..kinds.reasons import Reason
 from ..kinds.resources import ADAPTERS
+from ..names import CDI_KIND
 from ..settings import files as settings
 from .containerd import CdiOption, read_cdi
 from .machine import Machine
@@ -86,6 +90,8 @@ class NodeFiles:
     readiness: str | None = None
     # The folders that the operator needs to write to, but cannot.
     read_only: tuple[str, ...] = ()
+    # The prepared claims whose containers have device files, but not the relay's in-use file.
+    unprotected: tuple[ClaimRef, ...] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -104,6 +110,8 @@ class Cluster:
     failing: frozenset[Address] = frozenset()
     # The fields of this operator that the CRDs lack; None if the CRDs cannot be read.
     missing_fields: tuple[str, ...] | None = None
+    # The names of the pods of each claim in `NodeFiles.unprotected` that can be read.
+    pods: Mapping[ClaimRef, list[str]] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -133,7 +141,7 @@ async def read_facts(config: Config, root: Path = Path("/")) -> Facts:
     Tests pass another folder as `root`, below which the files are read.
     """
     files = read_files(config, root)
-    cluster = await _cluster(config)
+    cluster = await _cluster(config, files.unprotected)
     return Facts(
         node=config.node,
         namespace=config.namespace,
@@ -179,7 +187,7 @@ async def _relay(path: Path) -> Observed | None:
     return None
 
 
-async def _cluster(config: Config) -> Cluster | None:
+async def _cluster(config: Config, claims: Iterable[ClaimRef] = ()) -> Cluster | None:
     try:
         async with await Api.connect(config.kubeconfig, timeout=DEADLINE) as api:
             version = await api.server_version()
@@ -194,11 +202,22 @@ async def _cluster(config: Config) -> Cluster | None:
                 unused=frozenset(adapter.address for adapter in adapters if adapter.spec.unused),
                 failing=frozenset(adapter.address for adapter in adapters if _is_failing(adapter)),
                 missing_fields=await read_missing_fields(api),
+                pods=await _pods(api, claims),
             )
     except NotConfigured:
         return None
     except ApiError as error:
         return Cluster(error=" ".join(str(error).split()))
+
+
+async def _pods(api: Api, claims: Iterable[ClaimRef]) -> dict[ClaimRef, list[str]]:
+    """Return the names of the pods of each claim. A claim that cannot be read is left out."""
+    pods = {}
+    for ref in claims:
+        with suppress(ApiError):
+            claim = await api.get(RESOURCECLAIMS, ref.name, ref.namespace)
+            pods[ref] = [user["name"] for user in claim.get("status", {}).get("reservedFor", ())]
+    return pods
 
 
 async def _adapters(api: Api, node: str) -> list[Adapter]:
@@ -247,7 +266,16 @@ def read_files(config: Config, root: Path) -> NodeFiles:
         settings=_settings(_below(root, config.bluetooth)),
         readiness=_readiness(_below(root, config.health)),
         read_only=() if on_node else tuple(_read_only(config, root)),
+        unprotected=_unprotected(_below(root, config.cdi)),
     )
+
+
+def _unprotected(cdi: Path) -> tuple[ClaimRef, ...]:
+    claims = Store(cdi, CDI_KIND).claims()
+    try:
+        return tuple(claim.ref for claim in claims if lacks_in_use_file(claim))
+    except OSError:
+        return ()
 
 
 def _machine(root: Path, *, on_node: bool) -> Machine:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Literal
 
-Status = Literal["ok", "problem", "not visible here"]
+Status = Literal["ok", "problem", "warning", "not visible here"]
 # The findings recommend this script, because it keeps the installed components and refuses an
 # installation that it did not make. Applying deploy/install.yaml would remove the components, and
 # with the component encrypted-keys also the key that encrypts the bonds.

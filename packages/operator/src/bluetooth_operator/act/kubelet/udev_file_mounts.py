@@ -17,6 +17,7 @@ from draplugin import Mount, Prepared
 
 from ... import names
 from ...claims.delivery import BY_REQUEST, INPUT_FOLDER, Delivery
+from ...claims.in_use_file import IN_USE_PATH
 from ...claims.user_namespace import for_user_namespace
 
 _READ_ONLY = ("ro", "nosuid", "nodev", "noexec", "bind")
@@ -28,7 +29,7 @@ def deliver(device: Prepared, delivery: Delivery, cdi: Path) -> Prepared:
 
     Each entry of udev's database is written to a file below `cdi`, the folder of the CDI files, and
     mounted into the container. For a pod with a user namespace, the device nodes are mounted too.
-    Raises OSError.
+    Of the mounts that `device` had, only the relay's in-use file stays. Raises OSError.
     """
     # Container runtimes do not read the subfolders of the CDI folder (container-device-interface,
     # scanSpecDirs).
@@ -37,6 +38,7 @@ def deliver(device: Prepared, delivery: Delivery, cdi: Path) -> Prepared:
         Mount(str(_file_with(text, folder)), f"/run/udev/data/c{number}", _READ_ONLY)
         for number, text in delivery.entries.items()
     )
+    mounts += tuple(mount for mount in device.mounts if mount.container_path == IN_USE_PATH)
     device = replace(device, device_nodes=delivery.device_nodes, mounts=mounts)
     if delivery.is_mounted:
         return for_user_namespace(device)

@@ -84,6 +84,8 @@ spec:
             periodSeconds: 120
             timeoutSeconds: 10
             failureThreshold: 2
+            # Otherwise a relay that hangs would get the long grace period of its pod.
+            terminationGracePeriodSeconds: 30
           # /dev/uinput can be used.
           readinessProbe:
             exec: {command: [healthy, within, "60", healthy, ready]}

@@ -29,12 +29,21 @@ spec:
     spec:
       serviceAccountName: uinputrelay
       automountServiceAccountToken: false
+      # A year. Without a successor, the relay ends with the last container that has one of its devices.
+      terminationGracePeriodSeconds: 31536000
       priorityClassName: system-node-critical
       tolerations:
         - operator: Exists
       nodeSelector:
         kubernetes.io/os: linux
-        bluetooth.liken.sh/radio: "true"
+      # A kubelet that starts kills each pod whose nodeSelector no longer matches, even a relay that waits. In the pod of
+      # a DaemonSet, the node's name replaces this affinity (ReplaceDaemonSetPodNodeNameNodeAffinity in Kubernetes).
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions:
+                  - {key: bluetooth.liken.sh/radio, operator: In, values: ["true"]}
       # udev sends its events only in the host's network namespace and the initial user namespace.
       hostNetwork: true
       hostUsers: true
@@ -42,11 +51,14 @@ spec:
         - name: relay
           image: uinputrelay
           # Container runtimes copy the nodes in /dev into privileged containers, except those in /dev/.udev.
-          # While pods use its devices, a deleted relay waits for its successor, within the grace period of 30 s.
+          # While pods use its devices, a deleted relay waits for its successor, and then for the end of these pods.
+          # The operator mounts the in-use file into them, so its path has to be the same on the node.
           command: [uinputrelay, serve, --socket, /run/bluetooth.liken.sh/relay.sock,
                     --handoff, /run/uinputrelay/handoff.sock, --phys-prefix, bluetooth.liken.sh,
                     --udev-rule, /run/udev/rules.d/72-bluetooth.liken.sh.rules,
-                    --openable-nodes, /dev/.udev/bluetooth.liken.sh, --linger, "25"]
+                    --openable-nodes, /dev/.udev/bluetooth.liken.sh, --linger, "25",
+                    --in-use-file, /run/bluetooth.liken.sh/in-use,
+                    --in-use-advice, 'Do not delete this pod with --force. "kubectl bluetooth doctor" names the pods to end.']
           # Privileged, because the device cgroup of other containers blocks /dev/uinput and input
           # devices that appear later. At startup the relay drops the privileges that it does not need.
           # It has no token.

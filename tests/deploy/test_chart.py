@@ -155,13 +155,13 @@ OWN_VALUES = {
     "images.registry": ("registry.example:5000/a", '"registry.example:5000/a/uinputrelay:'),
     "images.tag": ("7", 'uinputrelay:7"'),
     "images.pullSecrets": (["a", "b"], '"imagePullSecrets": [{"name": "a"}, {"name": "b"}]'),
-    "nodeSelector": ({"room": "true"}, '"kubernetes.io/os": "linux", "room": "true"'),
+    "nodeSelector": ({"room": "true"}, '{"key": "room", "operator": "In", "values": ["true"]}'),
     "tolerations": ([{"key": "a"}], '"tolerations": [{"key": "a"}]'),
     "resources": ({"relay": {"limits": {"cpu": 1}}}, '"limits": {"cpu": 1, "memory": "64Mi"}'),
     "env": ({"relay": [{"name": "A", "value": "1"}]}, '"env": [{"name": "A", "value": "1"}]'),
     "podLabels": ({"team": "true"}, '"bluetooth.liken.sh", "team": "true"}'),
     "podAnnotations": ({"port": "9477"}, '"annotations": {"port": "9477"}'),
-    "affinity": ({"nodeAffinity": {}}, '"affinity": {"nodeAffinity": {}}'),
+    "affinity": ({"podAffinity": {}}, '"podAffinity": {}'),
     "priorityClassName": ("games", '"priorityClassName": "games"'),
 }
 

@@ -16,7 +16,9 @@ OPERATOR, RELAY, WEB = "bluetooth-operator", "uinputrelay", "bluetooth-web"
 NAME, PART_OF = "app.kubernetes.io/name", "app.kubernetes.io/part-of"
 REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution"
-TERMS = {"nodeSelectorTerms": [{"matchExpressions": [{"key": "room", "operator": "Exists"}]}]}
+ROOM = {"key": "room", "operator": "Exists"}
+RADIO = {"key": "bluetooth.liken.sh/radio", "operator": "In", "values": ["true"]}
+TERMS = {"nodeSelectorTerms": [{"matchExpressions": [ROOM]}]}
 POD_VALUES = {
     "podLabels": {"team": "007"},
     "podAnnotations": {"example.com/note": "two\n---\nlines: {{ true }}"},
@@ -58,11 +60,30 @@ def test_the_values_change_only_their_own_pods_and_no_selector(values, changed, 
         pod = expected[name]["template"]
         pod["metadata"]["labels"] |= POD_VALUES["podLabels"]
         pod["metadata"].setdefault("annotations", {}).update(POD_VALUES["podAnnotations"])
-        pod["spec"].setdefault("affinity", {}).setdefault("nodeAffinity", {})[REQUIRED] = TERMS
+        rules = pod["spec"].setdefault("affinity", {}).setdefault("nodeAffinity", {})
+        rules[REQUIRED] = TERMS
+        if name == RELAY and not liken:
+            rules[REQUIRED] = {"nodeSelectorTerms": [{"matchExpressions": [RADIO, ROOM]}]}
         pod["spec"]["priorityClassName"] = "games"
         if name == WEB:  # the user's nodes replace those of the operator
             del pod["spec"]["affinity"]["podAffinity"], pod["spec"]["tolerations"]
     assert workloads({**values, "liken": liken}) == expected
+
+
+def test_the_relay_gets_the_node_selector_in_each_term_of_its_affinity():
+    """A kubelet that starts would kill a waiting relay whose nodeSelector no longer matches."""
+    by_name = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["den"]}]}
+    terms = {"nodeSelectorTerms": [{"matchExpressions": [ROOM]}, by_name]}
+    values = {"nodeSelector": {"usb": "yes"}, "affinity": {"nodeAffinity": {REQUIRED: terms}}}
+    pods = {name: spec["template"]["spec"] for name, spec in workloads(values).items()}
+    usb = {"key": "usb", "operator": "In", "values": ["yes"]}
+    assert pods[RELAY]["nodeSelector"] == {"kubernetes.io/os": "linux"}
+    assert pods[RELAY]["affinity"]["nodeAffinity"][REQUIRED]["nodeSelectorTerms"] == [
+        {"matchExpressions": [RADIO, usb, ROOM]},
+        {"matchExpressions": [RADIO, usb], **by_name},
+    ]
+    assert pods[OPERATOR]["nodeSelector"]["usb"] == "yes"
+    assert pods[OPERATOR]["affinity"]["nodeAffinity"][REQUIRED] == terms
 
 
 def test_each_container_gets_its_variables_in_order_after_those_of_the_chart():

@@ -82,8 +82,11 @@ def test_another_namespace_replaces_the_first_one_everywhere(
 
 def test_with_liken_the_pods_can_be_restricted_to_nodes_with_the_label(build: Build) -> None:
     objects = build(LIKEN, "labeled-nodes")
-    for name in ("bluetooth-operator", "uinputrelay"):
-        assert pod(objects, name)["nodeSelector"]["bluetooth.liken.sh/radio"] == "true"
+    assert pod(objects, "bluetooth-operator")["nodeSelector"]["bluetooth.liken.sh/radio"] == "true"
+    rules = pod(objects, "uinputrelay")["affinity"]["nodeAffinity"]
+    label = {"key": "bluetooth.liken.sh/radio", "operator": "In", "values": ["true"]}
+    terms = rules["requiredDuringSchedulingIgnoredDuringExecution"]["nodeSelectorTerms"]
+    assert terms == [{"matchExpressions": [label]}]
 
 
 def test_on_nodes_with_selinux_all_containers_have_the_type_of_privileged_ones(

@@ -258,7 +258,28 @@ def test_the_containers_have_the_commands_of_the_packages() -> None:
     rule = ["--udev-rule", "/run/udev/rules.d/72-bluetooth.liken.sh.rules"]
     command = ["uinputrelay", "serve", "--socket", socket, *handoff, *prefix, *rule]
     command += ["--openable-nodes", names.OPENABLE_NODES, "--linger", "25"]
-    assert relay["relay"]["command"] == command
+    command += ["--in-use-file", "/run/bluetooth.liken.sh/in-use", "--in-use-advice"]
+    *options, advice = relay["relay"]["command"]
+    assert options == command
+    assert "kubectl bluetooth doctor" in advice
+
+
+@pytest.mark.parametrize("variant", [INSTALL, INSTALL_LIKEN])
+def test_the_kubelet_lets_the_relay_wait_for_a_game_unless_it_hangs(variant) -> None:
+    pod = manifests.pod(variant, "uinputrelay")
+    (relay,) = pod["containers"]
+    assert pod["terminationGracePeriodSeconds"] == 365 * 24 * 3600
+    assert relay["livenessProbe"]["terminationGracePeriodSeconds"] == 30
+    # A kubelet that starts kills a pod whose nodeSelector no longer matches.
+    assert pod["nodeSelector"] == {"kubernetes.io/os": "linux"}
+
+
+def test_the_in_use_file_has_the_same_path_on_the_node() -> None:
+    pod = manifests.pod(INSTALL, "uinputrelay")
+    (relay,) = pod["containers"]
+    folder = relay["command"][relay["command"].index("--in-use-file") + 1].rpartition("/")[0]
+    (name,) = (mount["name"] for mount in relay["volumeMounts"] if mount["mountPath"] == folder)
+    assert [it["hostPath"]["path"] for it in pod["volumes"] if it["name"] == name] == [folder]
 
 
 def _mounts(container: str) -> dict[str, str]:

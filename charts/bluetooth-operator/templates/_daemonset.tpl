@@ -78,9 +78,32 @@ prepare-node-{{ .Files.Get "files/prepare-node.sh" | sha256sum | trunc 10 }}
 {{- end -}}
 
 {{- define "bluetooth.relay" -}}
+{{- /* bluetooth.selectorAsAffinity writes this rule again, together with those of the values. */ -}}
+{{- if .pod.affinity.nodeAffinity -}}
+{{- $_ := unset .pod.affinity "nodeAffinity" -}}
+{{- $_ := set .pod.nodeSelector "bluetooth.liken.sh/radio" "true" -}}
+{{- end -}}
 {{- if .chart.Values.prepareNode -}}
 {{- include "bluetooth.add" (dict "pod" .pod "patch" (.chart.Files.Get "files/prepare-node-relay.yaml")) -}}
 {{- $_ := set (first .pod.initContainers) "image" "bluetooth-bluetoothd" -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Moves the labels of the nodeSelector into each term of the node affinity. deploy/base/relay.yaml says why. */}}
+{{- define "bluetooth.selectorAsAffinity" -}}
+{{- $labels := list -}}
+{{- range $key, $value := omit .pod.nodeSelector "kubernetes.io/os" -}}
+{{- $labels = append $labels (dict "key" $key "operator" "In" "values" (list $value)) -}}
+{{- $_ := unset $.pod.nodeSelector $key -}}
+{{- end -}}
+{{- if $labels -}}
+{{- $required := "requiredDuringSchedulingIgnoredDuringExecution" -}}
+{{- $rules := .pod.affinity.nodeAffinity | default dict -}}
+{{- $terms := list -}}
+{{- range $term := (get $rules $required | default dict).nodeSelectorTerms | default (list dict) -}}
+{{- $terms = append $terms (set (deepCopy $term) "matchExpressions" (concat $labels ($term.matchExpressions | default list))) -}}
+{{- end -}}
+{{- $_ := set .pod.affinity "nodeAffinity" (set $rules $required (dict "nodeSelectorTerms" $terms)) -}}
 {{- end -}}
 {{- end -}}
 

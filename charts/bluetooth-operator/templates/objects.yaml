@@ -18,6 +18,7 @@
 {{- include "bluetooth.everyPod" $arguments -}}
 {{- if eq $object.metadata.name "bluetooth-operator" }}{{ include "bluetooth.keepsKeyFile" $arguments }}{{ end -}}
 {{- include "bluetooth.podValues" (dict "template" $object.spec.template "values" $.Values "prefix" "") -}}
+{{- if eq $object.metadata.name "uinputrelay" }}{{ include "bluetooth.selectorAsAffinity" $arguments }}{{ end -}}
 {{- else if eq $name "crds" -}}
 {{- $_ := set $object.metadata.annotations "helm.sh/resource-policy" "keep" -}}
 {{- end }}

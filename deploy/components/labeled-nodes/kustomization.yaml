@@ -6,7 +6,20 @@ kind: Component
 patches:
   - target:
       kind: DaemonSet
+      name: bluetooth-operator
     patch: |
       - op: add
         path: /spec/template/spec/nodeSelector/bluetooth.liken.sh~1radio
         value: "true"
+  # base/relay.yaml says why the relay gets an affinity instead.
+  - target:
+      kind: DaemonSet
+      name: uinputrelay
+    patch: |
+      - op: add
+        path: /spec/template/spec/affinity/nodeAffinity
+        value:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions:
+                  - {key: bluetooth.liken.sh/radio, operator: In, values: ["true"]}

@@ -7,11 +7,10 @@ metadata:
 spec:
   template:
     spec:
-      nodeSelector:
-        bluetooth.liken.sh/radio: null
       # The rule applies only to the scheduling, so the relay keeps running while the operator's pod is
       # replaced.
       affinity:
+        nodeAffinity: null
         podAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname

@@ -12,6 +12,7 @@ import time
 from collections.abc import AsyncIterator, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import replace
+from pathlib import Path
 from typing import Any
 
 import inputid
@@ -474,11 +475,15 @@ async def player(stage: Stage, the_gamepad: Scenario, gamepad_class: str) -> Sce
 
 
 class TestAPodWithAClaimThroughAClass:
-    async def test_a_claim_on_a_controller_delivers_device_nodes_and_nothing_else(
+    async def test_a_claim_on_a_controller_delivers_device_nodes_one_empty_file_and_nothing_else(
         self, player: Scenario
     ) -> None:
         (device,) = player.cdi_spec()["devices"]
-        assert set(device["containerEdits"]) == {"deviceNodes"}
+        assert set(device["containerEdits"]) == {"deviceNodes", "mounts"}
+        (mount,) = device["containerEdits"]["mounts"]
+        assert mount["containerPath"] == "/.bluetooth.liken.sh-in-use"
+        assert "ro" in mount["options"]
+        assert await asyncio.to_thread(Path(mount["hostPath"]).read_bytes) == b""
         delivered = [node["path"] for node in device["containerEdits"]["deviceNodes"]]
         assert len(delivered) == player.model.input_nodes
         assert all(path.startswith("/dev/input/event") for path in delivered)

@@ -1221,6 +1221,15 @@ spec:
         app.kubernetes.io/name: uinputrelay
         app.kubernetes.io/part-of: bluetooth.liken.sh
     spec:
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+            - matchExpressions:
+              - key: bluetooth.liken.sh/radio
+                operator: In
+                values:
+                - "true"
       automountServiceAccountToken: false
       containers:
       - command:
@@ -1238,6 +1247,11 @@ spec:
         - /dev/.udev/bluetooth.liken.sh
         - --linger
         - "25"
+        - --in-use-file
+        - /run/bluetooth.liken.sh/in-use
+        - --in-use-advice
+        - Do not delete this pod with --force. "kubectl bluetooth doctor" names the
+          pods to end.
         image: docker.io/library/uinputrelay:0.8.0
         livenessProbe:
           exec:
@@ -1248,6 +1262,7 @@ spec:
           failureThreshold: 2
           initialDelaySeconds: 60
           periodSeconds: 120
+          terminationGracePeriodSeconds: 30
           timeoutSeconds: 10
         name: relay
         readinessProbe:
@@ -1292,10 +1307,10 @@ spec:
       hostNetwork: true
       hostUsers: true
       nodeSelector:
-        bluetooth.liken.sh/radio: "true"
         kubernetes.io/os: linux
       priorityClassName: system-node-critical
       serviceAccountName: uinputrelay
+      terminationGracePeriodSeconds: 31536000
       tolerations:
       - operator: Exists
       volumes:

@@ -1300,6 +1300,11 @@ spec:
         - /dev/.udev/bluetooth.liken.sh
         - --linger
         - "25"
+        - --in-use-file
+        - /run/bluetooth.liken.sh/in-use
+        - --in-use-advice
+        - Do not delete this pod with --force. "kubectl bluetooth doctor" names the
+          pods to end.
         image: docker.io/library/uinputrelay:0.8.0
         livenessProbe:
           exec:
@@ -1310,6 +1315,7 @@ spec:
           failureThreshold: 2
           initialDelaySeconds: 60
           periodSeconds: 120
+          terminationGracePeriodSeconds: 30
           timeoutSeconds: 10
         name: relay
         readinessProbe:
@@ -1357,6 +1363,7 @@ spec:
         kubernetes.io/os: linux
       priorityClassName: system-node-critical
       serviceAccountName: uinputrelay
+      terminationGracePeriodSeconds: 31536000
       tolerations:
       - operator: Exists
       volumes:

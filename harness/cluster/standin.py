@@ -31,6 +31,23 @@ def ready_node(client: ApiClient, name: str) -> None:
     assert client.patch(f"/api/v1/nodes/{name}/status", {"status": status}).error is None
 
 
+def run_relay(client: ApiClient, namespace: str, node: str) -> None:
+    """Create a running pod that doctor takes for the relay of a node.
+
+    Do not use the namespace of the product, where the relay's DaemonSet would delete the pod.
+    """
+    path = f"/api/v1/namespaces/{namespace}/pods"
+    metadata = {"name": node, "labels": {"app.kubernetes.io/name": "uinputrelay"}}
+    spec = {
+        "nodeName": node,
+        "containers": [{"name": "relay", "image": "x"}],
+        "tolerations": [{"operator": "Exists"}],
+    }
+    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}
+    client.create(path, pod)
+    assert client.patch(f"{path}/{node}/status", {"status": _started(pod)}).error is None
+
+
 def _started(pod: Object) -> Object:
     """Return the status of a pod whose containers run, except those with one of `BROKEN_IMAGES`."""
     statuses = [

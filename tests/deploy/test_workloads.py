@@ -194,7 +194,11 @@ def nodes(client, deployed):
     for name in ("attic", "den"):
         client.create(NODES, {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name}})
         standin.ready_node(client, name)
-    yield
+    with new_namespace(kubectl.kubeconfig) as of_relays:
+        for name in ("attic", "den"):
+            standin.run_relay(client, of_relays, name)
+        yield
+        kubectl("delete", "pods", "--all", "--force", "-n", of_relays)
     remove_component(kubectl)
     kubectl("delete", "node", "attic", "den")
     kubectl("delete", "deviceclass", "bluetooth-input", "--ignore-not-found")

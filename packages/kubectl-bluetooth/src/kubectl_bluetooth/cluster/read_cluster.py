@@ -24,6 +24,9 @@ CLAIMS, TEMPLATES, CLASSES, SLICES = (
     for plural in ("resourceclaims", "resourceclaimtemplates", "deviceclasses", "resourceslices")
 )
 OUR_SLICES = (SLICES, f"--field-selector=spec.driver={GROUP}")
+APP_LABEL = "app.kubernetes.io/name"
+OPERATOR = "bluetooth-operator"
+RELAY = "uinputrelay"
 
 POD = Kind("Pod", "pods.v1.")
 NODE = Kind("Node", "nodes.v1.")
@@ -115,9 +118,9 @@ def read_namespaces(
     return snapshot
 
 
-def running_operators(kubectl: Kubectl) -> list[Pod] | None:
-    """Return the running pods of the operator, or None if the user may not list them."""
-    selector = "--selector=app.kubernetes.io/name=bluetooth-operator"
+def running_pods(kubectl: Kubectl, *apps: str) -> list[Pod] | None:
+    """Return the running pods of `OPERATOR` or `RELAY`, or None if the user may not list them."""
+    selector = f"--selector={APP_LABEL} in ({','.join(apps)})"
     running = "--field-selector=status.phase=Running"
     try:
         return [*map(Pod.parse, kubectl.items("pods", "--all-namespaces", selector, running))]
@@ -126,8 +129,8 @@ def running_operators(kubectl: Kubectl) -> list[Pod] | None:
 
 
 def with_operators(kubectl: Kubectl, snapshot: Snapshot) -> Snapshot:
-    """Return a copy of a snapshot that also contains the `running_operators`."""
-    operators = {pod.key: pod for pod in running_operators(kubectl) or ()}
+    """Return a copy of a snapshot that also contains the running pods of the operator."""
+    operators = {pod.key: pod for pod in running_pods(kubectl, OPERATOR) or ()}
     return replace(snapshot, pods={**operators, **snapshot.pods})
 
 

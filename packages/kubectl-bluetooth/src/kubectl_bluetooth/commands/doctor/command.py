@@ -15,15 +15,17 @@ from itertools import chain
 from ...cluster import read_cluster
 from ...cluster.kubectl import Kubectl, KubectlError
 from ...cluster.lists import Lists
+from ...cluster.read_cluster import APP_LABEL, OPERATOR, RELAY
 from ...cluster.taints import has_taints
 from ...model.finding import Finding, Unchecked
+from ...model.kinds.claims import Claim
 from ...model.kinds.pods import Pod
 from ...model.objects import Peripheral
 from ...model.operator_release import too_old
 from ...problem import OK, UNFINISHED
 from ...terminal import Terminal
 from ...terminal.output import write
-from . import devices, host_bus
+from . import devices, host_bus, relays
 from .cluster import (
     checks,
     feature_gates,
@@ -54,14 +56,15 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str, *, shows_all: bool
     # checks would report the same error.
     findings = list(kubernetes(kubectl.versions))
     with ThreadPoolExecutor() as pool:
-        operators = pool.submit(read_cluster.running_operators, kubectl)
+        running = pool.submit(read_cluster.running_pods, kubectl, OPERATOR, RELAY)
         rights = pool.submit(who_may_read_keys, kubectl)
         gates = pool.submit(feature_gates, kubectl)
         found = survey(kubectl)
-        pods = operators.result()
+        pods = _of_app(running.result(), OPERATOR)
+        stranded, about_relays = _relays(found, _of_app(running.result(), RELAY))
         of_nodes = pool.map(partial(on_node, kubectl), pods or ())
         of_page = pool.submit(of_the_page, kubectl, found)
-        of_programs = pool.submit(_workloads, kubectl, found, pods or [])
+        of_programs = pool.submit(_workloads, kubectl, found, pods or [], stranded)
         left, about_keys = find_keys_elsewhere(kubectl, found)
     if about_release := too_old(pods or ()):
         findings.append(Finding("warning", about_release))
@@ -71,6 +74,7 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str, *, shows_all: bool
         findings += run_check(found, check)
     peripherals = _peripherals(found)
     of_household = [*devices.findings(peripherals, served), *of_programs.result()]
+    findings += about_relays
     findings += [*about_keys, *of_household, *of_page.result(), *chain.from_iterable(of_nodes)]
     if pods is None:
         cause = "The pods of the operator cannot be listed."
@@ -90,6 +94,21 @@ def doctor(kubectl: Kubectl, terminal: Terminal, output: str, *, shows_all: bool
     return UNFINISHED if any(finding.status == "problem" for finding in findings) else OK
 
 
+def _of_app(pods: list[Pod] | None, app: str) -> list[Pod] | None:
+    return None if pods is None else [pod for pod in pods if pod.labels.get(APP_LABEL) == app]
+
+
+def _relays(found: Lists, pods: list[Pod] | None) -> tuple[set[str], list[Finding]]:
+    """Return the pods whose node has no relay that stays, and the findings about these nodes.
+
+    `pods` are the running pods of the relay. Other checks report a list that has failed.
+    """
+    if pods is None or read_cluster.CLAIM in found.errors:
+        return set(), []
+    stranded = relays.stranded_pods(map(Claim.parse, found.items(read_cluster.CLAIM)), pods)
+    return set[str]().union(*stranded.values()), list(relays.findings(stranded, pods))
+
+
 def _peripherals(found: Lists) -> list[Peripheral]:
     """Return the paired devices. The check of their conditions reports a failed list."""
     try:
@@ -98,14 +117,16 @@ def _peripherals(found: Lists) -> list[Peripheral]:
         return []
 
 
-def _workloads(kubectl: Kubectl, found: Lists, operators: list[Pod]) -> list[Finding]:
+def _workloads(
+    kubectl: Kubectl, found: Lists, operators: list[Pod], stranded: set[str]
+) -> list[Finding]:
     """Read the cluster, and return the findings about the workloads that use controllers."""
     try:
         cluster = read_workloads(kubectl, found)
         evicted = list(without_tolerations(cluster, partial(has_taints, kubectl)))
     except KubectlError as error:
         return [Unchecked.of("Pods and their claims", error)]
-    return [*of_workloads(cluster), *evicted, *host_bus.findings(cluster, operators)]
+    return [*of_workloads(cluster, stranded), *evicted, *host_bus.findings(cluster, operators)]
 
 
 def _print(terminal: Terminal, findings: list[Finding]) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 
 from ...model.claims import tolerations
 from ...model.claims.selection import Selection
@@ -30,15 +30,18 @@ from .devices import without_claim
 _EVICTED = "Such a claim has no tolerations, so its pod is deleted when the controller sleeps."
 
 
-def findings(cluster: Snapshot) -> list[Finding]:
+def findings(cluster: Snapshot, stranded: Collection[str] = ()) -> list[Finding]:
     """Return the diagnosis of each workload that uses controllers, and warnings about risky setups.
 
     The warnings are about workloads and DeviceClasses that work now, but can fail later or grant
-    more than is needed.
+    more than is needed. `stranded` lists the pods whose node has no relay that stays.
     """
     found = [finding for item in cluster.classes.values() for finding in _of_class(item)]
     for program in programs(cluster):
-        if diagnosis := diagnose(cluster, program):
+        if any(pod.key in stranded for pod in program.pods):
+            text = "It has controllers on a node whose relay has left, or is being deleted."
+            found.append(about(program.workload, Finding("problem", text)))
+        elif diagnosis := diagnose(cluster, program):
             found.append(diagnosis.finding)
         found += (about(program.workload, warning) for warning in _warnings(cluster, program))
     return list(dict.fromkeys((*found, *without_claim(cluster))))

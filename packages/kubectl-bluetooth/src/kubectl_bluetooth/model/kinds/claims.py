@@ -138,6 +138,8 @@ class Result(NamedTuple):
     request: str
     has_admin_access: bool
     has_tolerations: bool
+    # The name of the device's pool, which this driver names after the node.
+    node: str
 
     @classmethod
     def parse(cls, result: Object) -> Result:
@@ -147,6 +149,7 @@ class Result(NamedTuple):
             request=result.get("request", ""),
             has_admin_access=bool(result.get("adminAccess")),
             has_tolerations=bool(result.get("tolerations")),
+            node=result.get("pool", ""),
         )
 
 

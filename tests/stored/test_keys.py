@@ -14,6 +14,7 @@ from bluetooth_operator.kinds.bond_secret import parse_secret
 from bluetooth_operator.kinds.lease import parse_lease
 from bluetooth_operator.kinds.ledger import digests, receipt
 from bluetooth_operator.kinds.resources import PERIPHERALS
+from bluetooth_operator.kinds.restrictions import Restrictions
 from bluetooth_operator.plan.actions import Adopt
 from kubectl_bluetooth.commands.keys import backup_files
 from kubectl_bluetooth.commands.keys.adopt import _as_used
@@ -57,7 +58,10 @@ def test_a_backup_has_the_keys_the_settings_and_the_block(stored) -> None:
     assert found.adapters[RADIO.dashes]["spec"] == {"alias": "Den"}
     assert found.peripherals[PAD.dashes]["spec"] == {"alias": "Sofa Pad", "trusted": False}
     bonds = [parse_secret(secret) for secret in found.secrets.values()]
-    assert bonds == [replace(BOND, is_blocked=True), replace(BOND, held=OF_HELD)]
+    assert bonds == [
+        replace(BOND, restrictions=Restrictions(is_blocked=True)),
+        replace(BOND, held=OF_HELD),
+    ]
 
 
 def test_the_bonds_that_an_earlier_operator_has_found_are_still_left_alone(stored) -> None:

@@ -19,6 +19,7 @@ from bluetooth_operator.bonds.ledger_file import LedgerFile
 from bluetooth_operator.kinds.bond_secret import parse_secret, secret_manifest, secret_name
 from bluetooth_operator.kinds.ledger import Ledger, StoredPairing, digests
 from bluetooth_operator.kinds.resources import PERIPHERALS
+from bluetooth_operator.kinds.restrictions import Restrictions
 from bluetooth_operator.observe.datastore_restore import Restores
 from bluetooth_operator.plan.actions import Adopt, HoldBond, SetBlocked, WriteStatus
 from bluetooth_operator.plan.controllers.blocking import devices_to_block
@@ -59,7 +60,7 @@ def with_peripheral(build, world, trusted):
 
 def stored_world(build, trusted, is_marked):
     """Return a World in which bluetoothd and the Secret contain the same key."""
-    world = world_with(build, secret={"files": ON_DISK, "is_blocked": is_marked})
+    world = world_with(build, secret={"files": ON_DISK, "restrictions": Restrictions(is_marked)})
     return with_peripheral(build, world, trusted)
 
 
@@ -74,47 +75,53 @@ def test_the_peripheral_decides_and_without_it_the_secret(build, trusted, is_mar
 def test_the_secret_repeats_the_block(build, trusted, is_marked, is_blocked):
     world = stored_world(build, trusted, is_marked)
     versions = [world.objects.bonds[PAD], *(action.bond for action in secrets(world))]
-    assert versions[-1].is_blocked is is_blocked
+    assert versions[-1].restrictions.is_blocked is is_blocked
 
 
 @each_block
 def test_a_new_pairing_does_not_change_the_block(build, trusted, is_marked, is_blocked):
-    world = world_with(build, secret={"is_blocked": is_marked}, pairing_record={})
+    world = world_with(build, secret={"restrictions": Restrictions(is_marked)}, pairing_record={})
     (action,) = secrets(with_peripheral(build, world, trusted))
-    assert (action.bond.files, action.bond.is_blocked) == (ON_DISK, is_blocked)
+    assert (action.bond.files, action.bond.restrictions.is_blocked) == (ON_DISK, is_blocked)
 
 
 def test_a_malformed_peripheral_does_not_lift_the_block_of_the_secret(build):
-    world = world_with(build, secret={"is_blocked": True}, pairing_record={})
+    world = world_with(build, secret={"restrictions": Restrictions(True)}, pairing_record={})
     (action,) = secrets(with_peripheral(build, world, "no"))
-    assert action.bond.is_blocked
+    assert action.bond.restrictions.is_blocked
 
 
 @each_block
 def test_the_ledger_records_a_block_of_either_object(build, trusted, is_marked, is_blocked):
     ledger = desired_storage(stored_world(build, trusted, is_marked)).ledger
-    assert ledger.stored[KEY].is_blocked is (is_blocked or is_marked)
+    assert ledger.stored[KEY].restrictions.is_blocked is (is_blocked or is_marked)
 
 
 @pytest.mark.parametrize("is_blocked", [False, True])
 def test_the_next_process_reads_the_block_from_the_ledger(tmp_path, is_blocked):
-    ledger = Ledger({KEY: StoredPairing(digests(ON_DISK), 5, "games", is_blocked)})
+    ledger = Ledger({KEY: StoredPairing(digests(ON_DISK), 5, "games", Restrictions(is_blocked))})
     LedgerFile(tmp_path).write(ledger)
     assert LedgerFile(tmp_path).value == ledger
 
 
 @pytest.mark.parametrize("is_blocked", [False, True])
 def test_a_held_key_is_held_with_its_block(build, is_blocked):
-    ledger = Ledger({KEY: StoredPairing(digests(ON_DISK), 5, is_blocked=is_blocked)})
+    ledger = Ledger(
+        {KEY: StoredPairing(digests(ON_DISK), 5, restrictions=Restrictions(is_blocked))}
+    )
     world = replace(world_with(build), ledger=ledger)
     (action,) = (action for action in key_actions(world) if isinstance(action, HoldBond))
-    assert parse_secret(secret_manifest(action.bond, "system")).is_blocked is is_blocked
+    assert (
+        parse_secret(secret_manifest(action.bond, "system")).restrictions.is_blocked is is_blocked
+    )
 
 
 @pytest.mark.parametrize("is_marked", [False, True])
 def test_a_peripheral_that_is_created_for_a_marked_secret_is_blocked(build, is_marked):
     actions = peripherals(stored_world(build, NO_PERIPHERAL, is_marked))
-    assert [action.is_blocked for action in actions if isinstance(action, Adopt)] == [is_marked]
+    assert [action.restrictions.is_blocked for action in actions if isinstance(action, Adopt)] == [
+        is_marked
+    ]
 
 
 def restored_settings(spec):
@@ -140,7 +147,9 @@ async def test_a_block_wins_over_restored_settings(restored, is_marked, spec):
     api.create = AsyncMock()
     if restored is not None:
         api.objects["Secret", f"{secret_name(PAD)}-spec"] = restored_settings(restored)
-    await adopt(api, "system", Adopt(PERIPHERALS, PAD.dashes, "f", is_blocked=is_marked))
+    await adopt(
+        api, "system", Adopt(PERIPHERALS, PAD.dashes, "f", restrictions=Restrictions(is_marked))
+    )
     assert api.create.call_args.args[1]["spec"] == spec
 
 

@@ -6,10 +6,13 @@ from bluetooth_operator.bonds.ledger_file import LedgerFile
 from bluetooth_operator.claims.parameters import AxisFilter, Lights, Parameters
 from bluetooth_operator.kinds.bond_secret import StoredBond, parse_secret, secret_manifest
 from bluetooth_operator.kinds.ledger import Ledger, PairingRecord, StoredPairing, digests
+from bluetooth_operator.kinds.restrictions import Restrictions
 from draplugin.parameters import decode
 
 from .bond_worlds import ON_DISK
 from .conftest import PAD, RADIO
+
+RESTRICTIONS = Restrictions(is_blocked=True, is_shared=True, reserved_for="work")
 
 
 def with_defaults(*values):
@@ -41,10 +44,10 @@ def test_every_parameter_is_recorded_in_the_cdi_file():
 
 def test_every_field_of_the_ledger_is_stored(tmp_path):
     keys = digests(ON_DISK)
-    stored = StoredPairing(keys, 7, "games", is_blocked=True)
+    stored = StoredPairing(keys, 7, "games", RESTRICTIONS)
     record = PairingRecord("uid", "games", 8, had_secret=True, before={PAD: keys}, over=7)
     ledger = Ledger({(RADIO, PAD): stored}, {(RADIO, PAD): record}, {RADIO: StoredPairing(keys, 7)})
-    assert with_defaults(ledger, stored, record) == []
+    assert with_defaults(ledger, stored, record, RESTRICTIONS) == []
     LedgerFile(tmp_path).write(ledger)
     assert LedgerFile(tmp_path).value == ledger
 
@@ -57,7 +60,7 @@ def test_every_field_of_a_bond_is_stored_in_its_secret():
         namespace="games",
         request="uid",
         pairing=7,
-        is_blocked=True,
+        restrictions=RESTRICTIONS,
         held="0123abcd",
         first_paired_at="2020-01-01T00:00:00Z",
     )

@@ -159,9 +159,9 @@ def test_a_secret_of_a_later_format_is_neither_used_nor_replaced(build):
     assert (bond.files, bool(bond.problem), bool(bond.refusal)) == ({}, True, True)
 
 
-def test_a_second_pairing_keeps_the_time_of_the_first_one_and_the_block(build):
-    before = {"first_paired_at": "2020-01-01T00:00:00Z", "is_blocked": True}
+def test_a_second_pairing_keeps_the_time_of_the_first_one(build):
+    before = {"first_paired_at": "2020-01-01T00:00:00Z"}
     world = world_with(build, secret=before, pairing_record={}, peripheral=build.radio_address)
     (controller,) = controllers(world)
     bond = saving_to_secrets._bond(world, controller)
-    assert (bond.files, bond.first_paired_at, bond.is_blocked) == (ON_DISK, *before.values())
+    assert (bond.files, bond.first_paired_at) == (ON_DISK, *before.values())

@@ -1,6 +1,7 @@
 """Restores, late watches and a broken node, with three operators on a real API server and etcd."""
 
 import asyncio
+import json
 import shutil
 from functools import partial
 
@@ -65,6 +66,25 @@ async def test_a_request_names_the_node_on_which_a_pad_is_in_use(s):
         ]
 
     assert await until(lambda: nodes() == [s.home.name], PATIENCE)
+
+
+async def test_a_sharing_and_a_reservation_outlast_the_crds(s, kubectl):
+    spec = {"sharedWithNode": True, "reservedFor": "work"}
+    s.server.update(PERIPHERALS, s.name, spec=spec)
+    await settle(s)
+    for node in s.fleet.nodes:
+        await node.delete_pod()
+    for name in kubectl("get", "adapters,peripherals", "-oname").split():
+        kubectl("patch", name, "--type=merge", '--patch={"metadata": {"finalizers": null}}')
+    kubectl("delete", "crd", "-l", "app.kubernetes.io/part-of=bluetooth.liken.sh")
+    install(kubectl)
+    for watch in s.server.watches:
+        watch.relist()
+    await s.fleet.begin()
+    assert await until(lambda: s.reason() == "Ready", PATIENCE)
+    (found,) = json.loads(kubectl("get", "peripherals", "-ojson"))["items"]
+    assert found["metadata"]["generation"] == 1
+    assert spec.items() <= found["spec"].items()
 
 
 @pytest.mark.parametrize("way", ["after the install", "before the install", "Secrets first"])

@@ -12,6 +12,7 @@ from draplugin import write_atomically
 
 from ..kinds.formats import FORMAT, format_problem
 from ..kinds.ledger import BondKey, Ledger, PairingRecord, StoredPairing
+from ..kinds.restrictions import Restrictions
 
 _log = logging.getLogger(__name__)
 
@@ -104,15 +105,18 @@ def _pairing_to_json(pairing: StoredPairing) -> dict[str, Any]:
         "keys": pairing.keys,
         "number": pairing.number,
         "namespace": pairing.namespace,
-        "blocked": pairing.is_blocked,
+        "blocked": pairing.restrictions.is_blocked,
+        "sharedWithNode": pairing.restrictions.is_shared,
+        "reservedFor": pairing.restrictions.reserved_for,
     }
 
 
 def _pairing(form: Any) -> StoredPairing:
     namespace = str(form.get("namespace", ""))
-    return StoredPairing(
-        dict(form["keys"]), int(form["number"]), namespace, bool(form.get("blocked"))
+    restrictions = Restrictions(
+        bool(form.get("blocked")), bool(form.get("sharedWithNode")), form.get("reservedFor", "")
     )
+    return StoredPairing(dict(form["keys"]), int(form["number"]), namespace, restrictions)
 
 
 def _key(text: str) -> BondKey:

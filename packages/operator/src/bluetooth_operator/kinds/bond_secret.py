@@ -26,6 +26,7 @@ from .. import names
 from .formats import FORMAT, format_problem
 from .json_conversion import MalformedObject, RawObject
 from .metadata import Metadata, Version, parse_address, parse_metadata
+from .restrictions import Restrictions
 
 IDENTITY_FILE = "identity"
 _IDENTITY_LINE = re.compile(rb"^IdentityResolvingKey=([0-9A-Fa-f]{32})$", re.MULTILINE)
@@ -61,8 +62,8 @@ class StoredBond:
     pairing: int = 0
     # The UID and the resource version of the Secret.
     version: Version = field(default=Version(), compare=False)
-    # Whether a user has blocked the device by setting `spec.trusted` of its Peripheral to false.
-    is_blocked: bool = False
+    # The copy of the settings in the Peripheral that keep the device from pods.
+    restrictions: Restrictions = field(default=Restrictions())
     # For a held key, which waits for a user's decision, its receipt. Empty in an ordinary Secret.
     held: str = ""
     # When the device was first paired, as an RFC 3339 time. It is empty for an imported bond, and
@@ -136,14 +137,14 @@ def parse_secret(raw: RawObject) -> StoredBond:
     bond = StoredBond(adapter, device, {}, namespace=namespace, request=request)
     bond = replace(bond, pairing=_pairing(metadata), version=metadata.version, held=held)
     bond = replace(bond, first_paired_at=annotations.get(names.FIRST_PAIRED_ANNOTATION, ""))
-    marker = annotations.get(names.BLOCKED_ANNOTATION)
-    bond = replace(bond, is_blocked=marker == "true")
+    bond = replace(bond, restrictions=Restrictions.parse(annotations))
     if problem := format_problem(annotations.get(names.FORMAT_ANNOTATION)):
         return replace(bond, problem=problem, refusal=problem, remedy="Update the operator.")
     bond = _with_data(replace(bond, key=metadata.label(names.KEY_LABEL)), raw.get("data"))
     # In a Secret without the annotation, only bluetoothd's own file shows the block.
-    is_blocked = marker is None and b"\nBlocked=true" in bond.files.get("info", b"")
-    return replace(bond, is_blocked=True) if is_blocked else bond
+    is_unmarked = names.BLOCKED_ANNOTATION not in annotations
+    is_blocked = is_unmarked and b"\nBlocked=true" in bond.files.get("info", b"")
+    return replace(bond, restrictions=bond.restrictions | Restrictions(is_blocked))
 
 
 def _pairing(metadata: Metadata) -> int:
@@ -238,7 +239,8 @@ def secret_manifest(bond: StoredBond, namespace: str) -> dict[str, Any]:
         names.REQUEST_ANNOTATION: bond.request,
         names.PAIRING_ANNOTATION: str(bond.pairing or ""),
         names.FIRST_PAIRED_ANNOTATION: bond.first_paired_at,
-        names.BLOCKED_ANNOTATION: "" if bond.is_identity else str(bond.is_blocked).lower(),
+        names.BLOCKED_ANNOTATION: "" if bond.is_identity else "false",
+        **bond.restrictions.annotations(),
     }
     return {
         "metadata": {

@@ -26,6 +26,7 @@ from bluezclient import Address
 from bluezclient.storage import Bond, key_digests
 
 from .bond_secret import IDENTITY_FILE, StoredBond, identity_key
+from .restrictions import Restrictions
 
 # Identifies a bond: the address of the radio and the address of the device. A variable `key` of
 # this type is not a cryptographic key.
@@ -74,8 +75,8 @@ class StoredPairing:
     number: int = 0
     # The namespace of the PairingRequest that made the key; empty if it is not known.
     namespace: str = ""
-    # Whether a user has blocked the device. If the key has to be held, the held Secret keeps this.
-    is_blocked: bool = False
+    # What keeps the device from pods. If the key has to be held, the held Secret keeps this.
+    restrictions: Restrictions = field(default=Restrictions())
 
 
 @dataclass(frozen=True, slots=True)
@@ -145,7 +146,7 @@ class Ledger:
         """
         restored = {
             (bond.adapter, bond.device): StoredPairing(
-                digests(bond.files), bond.pairing, bond.namespace, bond.is_blocked
+                digests(bond.files), bond.pairing, bond.namespace, bond.restrictions
             )
             for bond in bonds
         }

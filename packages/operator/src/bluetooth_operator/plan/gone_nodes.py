@@ -23,6 +23,7 @@ from ..world import World
 from . import peripherals
 from .actions import Action, Annotate, FinishUnpairing, IfAbandoned
 from .controllers.battery import recorded_battery
+from .controllers.trust import restrictions_of
 from .controllers.unpairing import is_being_unpaired
 from .pairing import phases
 from .radios import adapters
@@ -126,7 +127,7 @@ def _peripheral(world: World, peripheral: Peripheral, radio: Address) -> Iterato
     conditions = [changed.get(old.type, old) for old in known.conditions]
     conditions = conditions or [changed["Ready"]]
     for write in peripherals.write(world, peripheral, known, conditions):
-        yield replace(write, marks_block=not peripheral.spec.trusted)
+        yield replace(write, restrictions=restrictions_of(world, peripheral.address))
 
 
 def _radio_of_a_backup(radio: Address) -> tuple[Reason, str]:

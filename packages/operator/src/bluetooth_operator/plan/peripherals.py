@@ -19,6 +19,7 @@ from ..kinds.conditions import Condition, condition, rfc3339, settle
 from ..kinds.peripheral import MAX_PODS, Peripheral, PeripheralStatus
 from ..kinds.reasons import Reason
 from ..kinds.resources import PAIRINGREQUESTS, PERIPHERALS
+from ..kinds.restrictions import Restrictions
 from ..world import World
 from .actions import (
     Action,
@@ -109,9 +110,9 @@ def _adopt(world: World, controller: Controller, peripheral: Peripheral | None) 
     name = controller.address.dashes
     labels = {names.ADAPTER_LABEL: controller.adapter.dashes}
     over = peripheral.metadata.version if peripheral else None
-    is_blocked = peripheral is None and stored is not None and stored.is_blocked
+    restrictions = stored.restrictions if stored and not peripheral else Restrictions()
     yield Adopt(
-        PERIPHERALS, name, names.PERIPHERAL_FINALIZER, labels, over, precondition, is_blocked
+        PERIPHERALS, name, names.PERIPHERAL_FINALIZER, labels, over, precondition, restrictions
     )
 
 

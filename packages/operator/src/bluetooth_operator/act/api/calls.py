@@ -54,7 +54,12 @@ from .event_recorder import EventRecorder, regarding
 from .object_creation import adopt
 
 _OPTIONAL_LABELS = (names.KEY_LABEL, names.NAMESPACE_LABEL)
-_OPTIONAL_ANNOTATIONS = (names.REQUEST_ANNOTATION, names.PAIRING_ANNOTATION)
+_OPTIONAL_ANNOTATIONS = (
+    names.REQUEST_ANNOTATION,
+    names.PAIRING_ANNOTATION,
+    names.SHARED_ANNOTATION,
+    names.RESERVED_ANNOTATION,
+)
 
 
 class ApiCalls:
@@ -196,8 +201,8 @@ class ApiCalls:
         resource = action.resource
         known = action.metadata
         status = with_liken_members(render(action.status), action.liken)
-        if action.marks_block:
-            mark = {"metadata": {"annotations": {names.BLOCKED_ANNOTATION: "true"}}}
+        if annotations := action.restrictions.annotations():
+            mark = {"metadata": {"annotations": annotations}}
             with suppress(NotFound):
                 await self._api.patch(
                     SECRETS, secret_name(Address(known.name)), mark, self._namespace

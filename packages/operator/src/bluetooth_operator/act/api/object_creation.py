@@ -32,18 +32,15 @@ async def adopt(api: Api, namespace: str, action: Adopt) -> None:
         "annotations": names.KEEP_ANNOTATIONS,
     }
     saved = await _saved(api, namespace, action) if action.over is None else None
-    if saved is None and not action.is_blocked:
+    spec = action.restrictions.spec()
+    if saved is None and not spec:
         body = {"metadata": metadata | version_precondition(action.over), "spec": {}}
         await api.apply(action.resource, body)
         return
     # The object is created without a server-side apply, because the operator's next apply would
     # remove the spec.
     kind = {"apiVersion": action.resource.api_version, "kind": action.resource.kind}
-    bare: Object = {
-        **kind,
-        "metadata": metadata,
-        "spec": {"trusted": False} if action.is_blocked else {},
-    }
+    bare: Object = {**kind, "metadata": metadata, "spec": spec}
     try:
         await api.create(action.resource, _with(saved, bare) if saved else bare)
     except (Invalid, ValueError, LookupError, TypeError) as error:

@@ -19,6 +19,7 @@ from bluezclient import Address
 from ...world import World, derived
 from ..controllers.controller import controllers
 from ..controllers.descriptions import types_letters
+from ..controllers.trust import restrictions_of
 
 
 class PodWarning(NamedTuple):
@@ -36,8 +37,7 @@ def is_keyboard_of_node(world: World, address: Address, /) -> bool:
     A device whose keys are not known yet does not count. That is safe, because the relay forwards
     only from the input nodes that the operator lists, and these are what decides here.
     """
-    peripheral = world.objects.peripherals.get(address)
-    if peripheral is None or not peripheral.spec.shared_with_node:
+    if not restrictions_of(world, address).is_shared:
         return False
     found = (controller for controller in controllers(world) if controller.address == address)
     return any(types_letters(world, controller) for controller in found)
@@ -45,8 +45,7 @@ def is_keyboard_of_node(world: World, address: Address, /) -> bool:
 
 def reserved_for(world: World, address: Address) -> str:
     """Return the only namespace whose pods may read a device, or "" if it is not reserved."""
-    peripheral = world.objects.peripherals.get(address)
-    return peripheral.spec.reserved_for if peripheral else ""
+    return restrictions_of(world, address).reserved_for
 
 
 def is_unread(world: World, address: Address) -> bool:

@@ -28,6 +28,7 @@ from ..controllers.controller import Controller, controllers
 from ..controllers.descriptions import description_of, input_kind_of
 from ..controllers.snapshots import snapshots_of
 from ..controllers.switching_off import idle_timeout
+from ..controllers.trust import restrictions_of
 from ..controllers.wake_press import gets_wake_press, is_awake
 from .device_limit import relayed_devices
 from .loans import loan_of
@@ -68,7 +69,6 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
     The entry lists the controller's input nodes and the event types to forward, and its settings
     such as axis filters, rumble, lights and the idle timeout.
     """
-    peripheral = world.objects.peripherals.get(controller.address)
     is_forwarded = may_forward(world, controller.address)
     claims = world.claims_on(controller.address) if is_forwarded else ()
     loan = loan_of(world, controller.address)
@@ -93,7 +93,7 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
             parameters, joysticks(world.mirrors(controller.address), kind)
         ),
         awake=is_awake(world, controller),
-        exclusive=peripheral is None or not peripheral.spec.shared_with_node,
+        exclusive=not restrictions_of(world, controller.address).is_shared,
         last_disconnection=_last_disconnection(world, controller),
         rumble=rumble and is_forwarded,
         lights=combined_parameters.lights(parameters),

@@ -12,6 +12,7 @@ from functools import partial
 from ...kinds.conditions import seconds
 from ...world import World
 from ..controllers.controller import Controller, controllers, is_reachable, last_connected_at
+from ..controllers.trust import restrictions_of
 
 
 def connected_first(world: World) -> list[Controller]:
@@ -42,8 +43,7 @@ def _rank(world: World, controller: Controller) -> tuple[bool, bool, float]:
 
     Controllers with `spec.sharedWithNode` come after all others, whether they are connected or not.
     """
-    peripheral = world.objects.peripherals.get(controller.address)
-    is_shared = peripheral is not None and peripheral.spec.shared_with_node
+    is_shared = restrictions_of(world, controller.address).is_shared
     last = seconds(last_connected_at(world, controller)) or 0
     return is_shared, not is_reachable(world, controller), -last
 

@@ -120,7 +120,7 @@ def _held(world: World, key: BondKey) -> StoredBond:
     name = receipt(key, local_keys(world)[key], is_held=True)
     files = dict(world.files_of(key))
     return StoredBond(
-        *key, files, namespace=origin.namespace, is_blocked=last.is_blocked, held=name
+        *key, files, namespace=origin.namespace, restrictions=last.restrictions, held=name
     )
 
 

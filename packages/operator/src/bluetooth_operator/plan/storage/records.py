@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 
 from ...kinds.ledger import BondKey, Ledger, digests, receipt
 from ...world import World
-from ..controllers.trust import is_untrusted
+from ..controllers.trust import restrictions_of
 from ..keys.bond_states import BondState, bond_states, held_receipts
 from ..keys.identity_keys import identity_receipts, ledger_entries
 from ..keys.ownership import owned_bonds
@@ -54,9 +54,9 @@ def desired_storage(world: World) -> DesiredStorage:
     failed = ledger.pairing_records.keys() - pairing_records.keys() - loaded_keys(world).keys()
     stored = {key: keys for key, keys in ledger.stored.items() if key not in removed | failed}
     secrets = (world.objects.bonds[key[1]] for key in _in_state(world, BondState.STORED))
-    # The ledger records that a user has blocked a device even before the Secret says so.
+    # The ledger records a restriction, such as a block, even before the Secret does.
     shared = (
-        replace(bond, is_blocked=bond.is_blocked or is_untrusted(world, bond.device))
+        replace(bond, restrictions=bond.restrictions | restrictions_of(world, bond.device))
         for bond in secrets
     )
     stored_now = Ledger(stored).with_restored(shared).stored

@@ -19,6 +19,7 @@ from ...world import World
 from ..actions import ObservedVersions, Precondition, SaveBond, secret_target
 from ..controllers.controller import Controller, controllers
 from ..controllers.snapshots import snapshots_of
+from ..controllers.trust import restrictions_of
 from ..keys.bond_states import BondState, bond_states, has_receipt
 from ..keys.pairing_records import pairing_record_of
 
@@ -39,8 +40,7 @@ def secrets(world: World) -> Iterator[SaveBond]:
         if bond is None or controller.address in world.objects.unread:
             continue
         bond = replace(bond, snapshots=snapshots_of(world, controller), key=world.bond_key)
-        if peripheral is not None and not peripheral.problem:
-            bond = replace(bond, is_blocked=not peripheral.spec.trusted)
+        bond = replace(bond, restrictions=restrictions_of(world, controller.address))
         if bond == stored or (peripheral is not None and peripheral.metadata.deleting):
             continue
         if stored is not None:
@@ -98,7 +98,7 @@ def _bond(world: World, controller: Controller) -> StoredBond | None:
     owner = (stored or world.ledger.stored.get(key, StoredPairing({}))).namespace
     bond = StoredBond(adapter, address, dict(files), namespace=owner, pairing=_number(world, key))
     if stored is not None:
-        bond = replace(bond, is_blocked=stored.is_blocked, first_paired_at=stored.first_paired_at)
+        bond = replace(bond, first_paired_at=stored.first_paired_at)
     elif pairing_record is not None and (peripheral := world.objects.peripherals.get(address)):
         bond = replace(bond, first_paired_at=peripheral.metadata.created_at)
     return _made_with(pairing_record, bond)

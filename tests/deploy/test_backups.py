@@ -126,6 +126,30 @@ def test_a_restore_gives_no_trust_back_and_a_backup_loses_no_key(kubectl, plugin
     assert settings() == [False, False, False]
 
 
+def test_a_restore_keeps_later_edits_and_applies_a_newer_backup(kubectl, plugin):
+    def change(**spec):
+        kubectl("patch", "peripheral", PAD, "--type=merge", "-p", json.dumps({"spec": spec}))
+
+    def settings():
+        (found,) = items(kubectl, "peripherals")
+        return [found["spec"].get(field) for field in ("alias", "reservedFor", "useCable")]
+
+    change(alias="Red", reservedFor="work")
+    plugin("backup", "monday.json")
+    change(alias="Blue", reservedFor=None, useCable=False)
+    plugin("backup", "friday.json")
+    assert "does not get" in plugin("restore", "monday.json", "--yes")
+    assert settings() == ["Blue", None, False]
+
+    kubectl("delete", "adapters,peripherals", "--all")
+    kubectl("delete", *KEYS, "-n", OLD)
+    plugin("restore", "monday.json", "--yes")
+    assert settings() == ["Red", "work", True]
+    change(alias="Mine")
+    plugin("restore", "friday.json", "--yes")
+    assert settings() == ["Mine", None, False]
+
+
 def test_doctor_finds_the_keys_in_another_namespace_and_its_command_fetches_them(kubectl, plugin):
     kubectl("create", "namespace", "before")
     moved = secret("1")

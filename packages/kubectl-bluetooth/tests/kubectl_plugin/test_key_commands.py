@@ -3,6 +3,7 @@
 import base64
 import json
 import stat
+import time
 
 import pytest
 from kubectl_bluetooth.cluster.kubectl import Kubectl, KubectlError
@@ -15,6 +16,8 @@ from kubectl_bluetooth.cluster.stored_keys import (
     PAIRING,
     RADIO,
     REQUEST,
+    RESERVED,
+    SHARED,
     new_secret,
 )
 from kubectl_bluetooth.commands.keys.adopt import adopt
@@ -69,6 +72,13 @@ def adapter(name=DONGLE, **metadata):
     return head | {"metadata": {"name": name, **metadata}, "spec": {}, "status": {"node": "den"}}
 
 
+def merge_patched(value, patch):
+    if not isinstance(patch, dict):
+        return patch
+    patched = value | {name: merge_patched(value.get(name, {}), it) for name, it in patch.items()}
+    return {name: it for name, it in patched.items() if it is not None}
+
+
 class MemoryCluster:
     """Executes calls of kubectl on objects in memory.
 
@@ -80,6 +90,7 @@ class MemoryCluster:
         self.writes = []
         self.unlisted = set()
         self.refuses = ""
+        self.kinds = ["adapters", "peripherals"]
 
     def add(self, *items):
         for item in items:
@@ -97,12 +108,12 @@ class MemoryCluster:
     def is_blocked(self):
         """Return whether the operator would block the pad."""
         if PAD in self.objects:
-            return not self.objects[PAD]["spec"]["trusted"]
+            return not self.objects[PAD]["spec"].get("trusted", True)
         return self.objects[BOND_NAME]["metadata"]["annotations"].get(BLOCKED) == "true"
 
     def run(self, verb, *arguments, stdin=""):
         if verb == "get":
-            return json.dumps(self._get(arguments[0]))
+            return json.dumps(self._get(*arguments))
         if verb == self.refuses:
             raise refused("Forbidden")
         self.writes.append(verb)
@@ -110,21 +121,23 @@ class MemoryCluster:
             self._store(verb, json.loads(stdin))
         elif verb == "delete":
             del self.objects[arguments[1]]
-        elif verb == "patch":
-            patch = json.loads(arguments[-1].removeprefix("--patch="))
-            self.objects[arguments[1]]["spec"] |= patch["spec"]
-            if annotations := patch.get("metadata", {}).get("annotations"):
-                metadata = self.objects[arguments[1]]["metadata"]
-                metadata["annotations"] = metadata.get("annotations", {}) | annotations
         else:
-            assert verb == "annotate"
-            name, _, value = arguments[2].partition("=")
-            self.objects[arguments[1]]["metadata"]["annotations"][name] = value
+            assert verb == "patch"
+            self.patch(arguments[1], json.loads(arguments[-1].removeprefix("--patch=")))
         return "{}"
 
-    def _get(self, what):
+    def patch(self, name, patch):
+        """Apply a merge patch. As in an API server, only a changed spec raises the generation."""
+        before = self.objects[name]
+        after = self.objects[name] = merge_patched(before, patch)
+        if after.get("spec") != before.get("spec"):
+            after["metadata"]["generation"] = before["metadata"].get("generation", 1) + 1
+
+    def _get(self, what, name="", *_):
+        if name in self.objects:
+            return self.objects[name]
         if what.startswith("--raw=/apis"):
-            return {"resources": [{"name": "adapters"}, {"name": "peripherals"}]}
+            return {"resources": [{"name": kind} for kind in self.kinds]}
         listed = (item for name, item in self.objects.items() if name not in self.unlisted)
         items = [item for item in listed if what.startswith(item["kind"].lower())]
         return {"metadata": {"resourceVersion": "90"}, "items": items}
@@ -306,6 +319,34 @@ def test_adopt_lifts_no_block(cluster, terminal, capsys, items, is_blocked):
     assert ("stays blocked" in capsys.readouterr().err) is is_blocked
 
 
+def annotated(item, annotations):
+    item["metadata"]["annotations"] |= annotations
+    return item
+
+
+WORK = {SHARED: "true", RESERVED: "work"}
+# The cluster -> the sharing and the reservation in the key after its adoption.
+ADOPTED = {
+    "only the held key exists": ([annotated(held("11"), WORK)], WORK),
+    "the Secret of the same key lacks them": ([annotated(held("11"), WORK), bond("11")], WORK),
+    "only the replaced Secret has them": ([held("11"), annotated(bond("22"), WORK)], WORK),
+    "the replaced Secret has a later reservation": ([annotated(held("11"), WORK), annotated(bond("22"), {RESERVED: "kids"})], WORK | {RESERVED: "kids"}),
+    "the Peripheral has ended them": ([annotated(held("11"), WORK), bond("22"), peripheral(True)], {}),
+}  # fmt: skip
+
+
+def kept_with_the_key(cluster):
+    annotations = cluster.objects[BOND_NAME]["metadata"]["annotations"]
+    return {name: annotations[name] for name in WORK if name in annotations}
+
+
+@pytest.mark.parametrize(("items", "expected"), ADOPTED.values(), ids=ADOPTED)
+def test_adopt_frees_no_keyboard(cluster, terminal, items, expected):
+    cluster.add(*items)
+    adopt(KUBECTL, terminal, PAD, discard=False, yes=True)
+    assert kept_with_the_key(cluster) == expected
+
+
 def test_adopt_blocks_the_device_before_its_key_is_usable(cluster, terminal):
     cluster.add(held("11", True), bond("22"), peripheral(True))
     adopt(KUBECTL, terminal, PAD, discard=False, yes=True)
@@ -398,6 +439,7 @@ def test_a_backup_is_private_and_replaces_a_file_only_with_force(cluster, termin
 
 OTHER = "a0-ab-51-33-b7-13"
 ACCESS = {"useCable": True, "sharedWithNode": True}
+RED = {"alias": "Red"}
 NO_ACCESS = {"useCable": False, "sharedWithNode": False}
 
 
@@ -456,22 +498,133 @@ def test_an_unpaired_device_returns_blocked(
         expected = {"trusted": False} if blocks else {"trusted": True, **ACCESS}
         assert cluster.objects[PAD]["spec"] == expected
         assert cluster.objects[BOND_NAME]["metadata"]["annotations"][BLOCKED] == str(blocks).lower()
-    assert (f"unblock {PAD}" in capsys.readouterr().out) is blocks
+    note = f"so it may have been unpaired. To use it, run: kubectl bluetooth unblock {PAD}"
+    assert (note in capsys.readouterr().out) is blocks
 
 
-@pytest.mark.parametrize(
-    ("present", "expected"), [(None, "work"), ({}, "work"), ({"reservedFor": "kids"}, "kids")]
-)
-def test_a_reservation_is_restored_unless_there_is_a_newer_one(
-    cluster, saved, restore_of, present, expected
-):
-    items = saved(FIRST, *device(reservedFor="work"))
-    if present is not None:
-        edited, key = device(**present)
-        edited["metadata"]["generation"] = 2
-        cluster.add(FIRST, edited, key)
+MONDAY = {"alias": "Red", "reservedFor": "work", "idleTimeoutSeconds": 0}
+FRIDAY = {"alias": "Blue", "inputKind": "gamepad", "useCable": True}
+FREED = {"alias": "Red", "idleTimeoutSeconds": 0}
+
+
+def edits(**spec):
+    return lambda cluster: cluster.patch(PAD, {"spec": spec})
+
+
+def is_at(uid, generation, spec, key="11", annotations=()):
+    """Return a step after which the cluster has this Peripheral and its key."""
+
+    def step(cluster):
+        item, stored = device(key=key, **spec)
+        item["metadata"] |= {"uid": uid, "generation": generation}
+        cluster.add(item, annotated(stored, dict(annotations)))
+
+    return step
+
+
+def has_only_the_key(annotations):
+    return lambda cluster: cluster.add(annotated(device()[1], annotations))
+
+
+@pytest.fixture
+def backups(cluster, saved, monkeypatch):
+    """Two backups of the Peripheral with the UID "old", which a user has edited in between."""
+    made = {}
+    for day, name, spec, marks in ((3, "monday", MONDAY, {RESERVED: "work"}), (7, "friday", FRIDAY, {})):  # fmt: skip
+        monkeypatch.setattr(time, "gmtime", lambda day=day: (2027, 1, day, 0, 0, 0, 0, day, 0))
+        is_at("old", day, spec, annotations=marks)(cluster)
+        made[name] = saved()
+    made["0.7.0"] = device(**MONDAY)
+    return made
+
+
+# What happens in an empty cluster, in which a text restores that backup -> the settings in the end.
+STORIES = {
+    "an empty cluster gets everything": (["monday"], MONDAY),
+    "also from a backup without a time": (["0.7.0"], MONDAY),
+    "the same Peripheral was edited since": ([is_at("old", 4, FREED), "monday"], FREED),
+    "a backup without a time, and an edited Peripheral": ([is_at("old", 4, FREED), "0.7.0"], FREED),
+    "a new Peripheral was edited": ([is_at("new", 2, FREED), "monday"], FREED),
+    "the datastore went back to a snapshot": ([is_at("old", 3, MONDAY), "friday"], FRIDAY),
+    "an edit after that restore": ([is_at("old", 3, MONDAY), "friday", edits(alias="Mine"), "friday"], FRIDAY | {"alias": "Mine"}),
+    "a newer backup after an older one": (["monday", "friday"], FRIDAY),
+    "a backup with a time after one without": (["0.7.0", "friday"], FRIDAY),
+    "an older backup after a newer one": (["friday", "monday"], FRIDAY),
+    "an edit between two backups": (["monday", edits(alias="Mine"), "friday"], FRIDAY | {"alias": "Mine"}),
+    "a reservation was ended after the restore": (["monday", edits(reservedFor=None), "monday"], FREED),
+    "the operator has created the Peripheral": ([is_at("new", 1, {}), "0.7.0"], MONDAY),
+    "an import has named the device": ([is_at("new", 1, {"alias": "Mine"}), "0.7.0"], MONDAY | {"alias": "Mine"}),
+    "the device was paired again": ([is_at("new", 1, {}, key="22"), "0.7.0"], FREED),
+    "the CRDs were lost": ([has_only_the_key({RESERVED: "work"}), "monday"], MONDAY),
+    "the CRDs were lost after the reservation had ended": ([has_only_the_key({}), "monday"], FREED),
+    "the operator has created that Peripheral again": ([is_at("new", 1, {}), "monday"], FREED),
+    "the CRDs were lost after another reservation": ([has_only_the_key({RESERVED: "kids"}), "monday"], MONDAY | {"reservedFor": "kids"}),
+    "the CRDs were lost after a sharing": ([has_only_the_key({SHARED: "true"}), "friday"], FRIDAY | {"sharedWithNode": True}),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("steps", "expected"), STORIES.values(), ids=STORIES)
+def test_a_restore_undoes_no_later_decision(cluster, backups, restore_of, capsys, steps, expected):
+    for step in steps:
+        if callable(step):
+            step(cluster)
+        else:
+            restore_of(backups[step], User("y"))
+    assert cluster.objects[PAD]["spec"] | {"trusted": True} == {"trusted": True, **expected}
+    cluster.writes.clear()
+    capsys.readouterr()
+    restore_of(backups[steps[-1]], User("y"))
+    assert cluster.writes == []
+    is_complete = expected == (FRIDAY if steps[-1] == "friday" else MONDAY)
+    assert (f"run: kubectl patch peripheral {PAD}" in capsys.readouterr().out) is not is_complete
+
+
+def test_a_restored_value_that_a_user_has_set_again_stays(cluster, backups, saved, restore_of):
+    restore_of(backups["0.7.0"], User("y"))
+    cluster.patch(PAD, {"metadata": {"uid": "new"}, "spec": {"alias": "Blue"}})
+    objects = list(cluster.objects.values())
+    items = saved()
+    cluster.add(*objects)
+    edits(alias="Red")(cluster)
     restore_of(items, User("y"))
-    assert cluster.objects[PAD]["spec"]["reservedFor"] == expected
+    assert cluster.objects[PAD]["spec"]["alias"] == "Red"
+
+
+@pytest.mark.parametrize("days", [("monday", "friday"), ("friday", "monday")])
+def test_the_newer_backup_counts_before_the_installation_too(cluster, backups, restore_of, days):
+    cluster.kinds = []
+    for day in days:
+        restore_of(backups[day], User("y"))
+    waiting = json.loads(base64.b64decode(cluster.objects[f"{BOND_NAME}-spec"]["data"]["object"]))
+    assert waiting["spec"] | {"trusted": True} == {"trusted": True, **FRIDAY}
+    assert kept_with_the_key(cluster) == {}
+
+
+def test_a_restored_key_repeats_the_sharing_and_the_reservation(cluster, restore_of):
+    restore_of(device(sharedWithNode=True, reservedFor="work"), User("y"))
+    assert kept_with_the_key(cluster) == WORK
+
+
+def test_the_block_in_a_backup_applies_to_an_edited_peripheral(cluster, restore_of, capsys):
+    is_at("old", 9, FRIDAY)(cluster)
+    restore_of(device(trusted=False, **MONDAY), User("y"))
+    assert cluster.objects[PAD]["spec"] == {"trusted": False, **FRIDAY}
+    assert f"{PAD} gets blocked, because the backup blocks it" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(("other", "expected"), [("Red", None), ("Green", "Red")])
+def test_a_device_does_not_get_the_name_that_another_one_has_by_now(
+    cluster, restore_of, other, expected
+):
+    cluster.add(*device(OTHER, "22", alias=other))
+    restore_of([*device(alias="Red"), *device(OTHER, "22", alias="Blue")], User("y"))
+    assert [cluster.objects[it]["spec"].get("alias") for it in (PAD, OTHER)] == [expected, other]
+
+
+def test_a_newer_backup_swaps_two_names(cluster, restore_of):
+    for names in (("Red", "Blue"), ("Blue", "Red")):
+        restore_of([*device(alias=names[0]), *device(OTHER, "22", alias=names[1])], User("y"))
+    assert [cluster.objects[it]["spec"]["alias"] for it in (PAD, OTHER)] == ["Blue", "Red"]
 
 
 def test_a_device_that_was_unpaired_after_a_move_returns_blocked(cluster, saved, restore_of):
@@ -493,7 +646,7 @@ def test_a_restore_into_the_unchanged_cluster_writes_nothing(cluster, saved, res
 
 @pytest.mark.parametrize(
     ("generation", "key", "expected"),
-    [(2, "11", NO_ACCESS), (1, "22", NO_ACCESS), (1, "11", ACCESS)],
+    [(2, "11", NO_ACCESS), (1, "22", NO_ACCESS | RED), (1, "11", ACCESS | RED)],
     ids=["edited", "paired again", "created by the operator from the key"],
 )
 def test_a_restore_gives_no_access_back(cluster, restore_of, generation, key, expected):
@@ -501,7 +654,7 @@ def test_a_restore_gives_no_access_back(cluster, restore_of, generation, key, ex
     present["metadata"]["generation"] = generation
     cluster.add(present, stored)
     restore_of(device(alias="Red", **ACCESS), User("y"))
-    assert cluster.objects[PAD]["spec"] == {"trusted": True, "alias": "Red", **expected}
+    assert cluster.objects[PAD]["spec"] == {"trusted": True, **expected}
 
 
 def test_a_forced_backup_keeps_a_key_that_the_cluster_has_lost(saved, tmp_path, capsys):

@@ -13,6 +13,7 @@ from kubectl_bluetooth.commands.keys import backup, backup_files
 from kubectl_bluetooth.commands.keys.backup import contents
 from kubectl_bluetooth.commands.keys.key_comparison import has_same_key
 from kubectl_bluetooth.commands.keys.restore_plan import Restore, Write
+from kubectl_bluetooth.commands.keys.settings_merge import SAVED_AT
 from kubectl_bluetooth.problem import Problem
 
 RADIO, PAD, KEY = "04-4a-69-66-92-27", "a0-ab-51-33-b7-12", "[LinkKey]\nKey=11\n"
@@ -45,10 +46,11 @@ PLANS = {
         [secret(), item("Adapter", RADIO, privacy="device"), UNTRUSTED, secret(IDENTITY)], [],
         ["Restore the identity key", "Create Peripheral", "Create Adapter", "Restore the key"],
     ),
-    "the operator has created the object": ([UNTRUSTED], [TRUSTED], [f"Update Peripheral {PAD}: trusted=false"]),
+    "the operator has created the object": ([UNTRUSTED], [TRUSTED], [f"Update Peripheral {PAD}: trusted=false", f"{PAD} gets blocked"]),
     "a later block": ([TRUSTED], [UNTRUSTED], [f"{PAD} stays blocked"]),
-    "a later block, and no Peripheral": ([TRUSTED], [secret(annotations={BLOCKED: "true"})], [f"Create Peripheral {PAD} with trusted=false"]),
-    "only the Secret knows the block": ([secret(annotations={BLOCKED: "true"})], [TRUSTED], ["Block", "Restore the key"]),
+    "a later block, and no Peripheral": ([TRUSTED], [secret(annotations={BLOCKED: "true"})], [f"{PAD} stays blocked", f"Create Peripheral {PAD} with trusted=false"]),
+    "only the Secret knows the block": ([secret(annotations={BLOCKED: "true"})], [TRUSTED], ["Block", f"{PAD} gets blocked", "Restore the key"]),
+    "only the Secrets exist": ([secret(annotations={BLOCKED: "true"})], [secret()], [f"Update the settings that are kept with the key of {PAD}: trusted=false"]),
     "the same key with another name": ([secret()], [secret(info=f"[General]\nName=A\n{KEY}")], []),
     "another key": ([secret()], [secret(info="[LinkKey]\nKey=22\n")], ["The cluster keeps"]),
     "it is being unpaired": ([secret(), TRUSTED], [DELETED], [f"{PAD} is being unpaired"]),
@@ -145,6 +147,13 @@ def test_a_file_that_is_no_backup_is_refused_without_showing_a_key(tmp_path, tex
     with pytest.raises(Problem, match=error) as raised:
         backup_files.read([str(tmp_path / "file")])
     assert secret()["data"]["info"][:8] not in str(raised.value)
+
+
+def test_two_backups_of_the_same_settings_are_not_two_versions(tmp_path):
+    for day in "12":
+        saved = item("Peripheral", PAD, {"annotations": {SAVED_AT: day}}, alias="Red")
+        (tmp_path / day).write_text(json.dumps(saved))
+    assert PAD in backup_files.read([str(tmp_path / day) for day in "12"])[0].peripherals
 
 
 def test_a_file_in_another_encoding_is_refused_with_that_cause(tmp_path):

@@ -16,6 +16,7 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from ..model.objects import ADAPTERS, DISCONNECT, GROUP, PERIPHERALS, PLAYER
+from ..model.ownership import RESERVED_FOR
 from .kubectl import Kubectl, KubectlError, Object
 
 NAMESPACE = "bluetooth-system"
@@ -31,6 +32,9 @@ RADIO, IDENTITY, HELD, KEY = (
 BLOCKED, FORMAT, PAIRING, REQUEST = (
     f"{GROUP}/{annotation}" for annotation in ("blocked", "format", "pairing", "request")
 )
+# The annotations of a Secret that repeat `spec.sharedWithNode` and `spec.reservedFor`.
+SHARED = f"{GROUP}/shared-with-node"
+RESERVED = f"{GROUP}/reserved-for"
 # The annotation with the time of a device's first pairing, which decides the order of the players.
 FIRST_PAIRED = f"{GROUP}/first-paired-at"
 # The arguments of `kubectl get` that list the operator's DaemonSets.
@@ -48,8 +52,10 @@ _NAME = re.compile(
 # prefix can contain a copy of a Secret's data. Helm and kubectl would delete an object that is
 # marked with the other two.
 _FOREIGN_MARKS = ("kubectl.kubernetes.io/", "meta.helm.sh/", "applyset.kubernetes.io/")
-# The annotations that ask the operator to do something once. A restore must not ask again.
-_REQUESTS = (DISCONNECT, PLAYER)
+# The annotation of an Adapter or a Peripheral with the backup that was last restored into it.
+RESTORED = f"{GROUP}/restored"
+# DISCONNECT and PLAYER ask the operator to do something once. A restore must not ask again.
+_NOT_COPIED = (DISCONNECT, PLAYER, RESTORED)
 
 Role = Literal["bond", "identity", "held", "spec", ""]
 
@@ -99,7 +105,9 @@ def portable(item: Object) -> Object:
     """
     metadata: Object = {"name": item["metadata"]["name"]}
     for part in ("labels", "annotations"):
-        known = [(name, text) for name, text in marks(item, part).items() if name not in _REQUESTS]
+        known = [
+            (name, text) for name, text in marks(item, part).items() if name not in _NOT_COPIED
+        ]
         metadata[part] = {name: text for name, text in known if not name.startswith(_FOREIGN_MARKS)}
     if item["kind"] == "Peripheral":
         # The operator adds the finalizer only once it has seen the radio. Without the finalizer,
@@ -131,15 +139,60 @@ def annotated(item: Object, annotations: dict[str, str]) -> Object:
     return {**item, "metadata": metadata}
 
 
-def is_blocked(peripheral: Object | None, secret: Object | None) -> bool:
-    """Return whether a device is blocked, given its Peripheral and the Secret of its bond.
+def restrictions(peripheral: Object | None, secret: Object | None) -> Object:
+    """Return the fields of a device's spec that block it, share it with the node, or reserve it.
 
-    If the Peripheral exists, its `spec.trusted` decides. Otherwise the annotation of the Secret
-    decides. The operator follows the same rule.
+    Fields with their default value are left out. If the Peripheral exists, it decides. Otherwise
+    the annotations of the bond's Secret decide. The operator follows the same rule.
     """
+    annotations = marks(secret, "annotations") if secret else {}
+    spec: Object = {
+        "trusted": annotations.get(BLOCKED) != "true",
+        "sharedWithNode": annotations.get(SHARED) == "true",
+        RESERVED_FOR: annotations.get(RESERVED),
+    }
     if peripheral is not None:
-        return (peripheral.get("spec") or {}).get("trusted") is False
-    return secret is not None and marks(secret, "annotations").get(BLOCKED) == "true"
+        spec = peripheral.get("spec") or {}
+    block: Object = {"trusted": False} if spec.get("trusted") is False else {}
+    return block | {name: spec[name] for name in ("sharedWithNode", RESERVED_FOR) if spec.get(name)}
+
+
+def is_blocked(peripheral: Object | None, secret: Object | None) -> bool:
+    """Return whether a device is blocked, given its Peripheral and the Secret of its bond."""
+    return "trusted" in restrictions(peripheral, secret)
+
+
+def with_arriving_key(new: Object, peripheral: Object | None, present: Object | None) -> Object:
+    """Return a device's `restrictions` after the Secret `new` was restored or adopted.
+
+    The block of that Secret always applies. Its sharing and its reservation apply only if the
+    device has no Peripheral, in which a user could have ended them. `present` is the device's
+    Secret in the cluster.
+    """
+    arriving = restrictions(None, new)
+    if peripheral is not None:
+        arriving = {"trusted": False} if is_blocked(None, new) else {}
+    return arriving | restrictions(peripheral, present)
+
+
+def restriction_patch(secret: Object, spec: Object) -> Object:
+    """Return a merge patch that makes a bond's Secret repeat the `restrictions` in a spec."""
+    annotations = {
+        SHARED: "true" if spec.get("sharedWithNode") else None,
+        RESERVED: spec.get(RESERVED_FOR) or None,
+    }
+    # A missing annotation does not become "false", because bluetoothd's own file may show a block.
+    if (blocks := spec.get("trusted") is False) != is_blocked(None, secret):
+        annotations[BLOCKED] = str(blocks).lower()
+    metadata = {"name": secret["metadata"]["name"], "annotations": annotations}
+    return {"kind": "Secret", "metadata": metadata}
+
+
+def restricted(secret: Object, spec: Object) -> Object:
+    """Return a copy of a bond's Secret that repeats the `restrictions` in a spec."""
+    patched = marks(secret, "annotations") | marks(restriction_patch(secret, spec), "annotations")
+    annotations = {name: text for name, text in patched.items() if text is not None}
+    return {**secret, "metadata": {**secret["metadata"], "annotations": annotations}}
 
 
 def served_kinds(kubectl: Kubectl) -> set[str]:

@@ -13,7 +13,7 @@ import json
 
 from ...cluster import stored_keys
 from ...cluster.kubectl import Kubectl, Object
-from ...cluster.stored_keys import BLOCKED, HELD, IDENTITY, RADIO, REQUEST
+from ...cluster.stored_keys import HELD, IDENTITY, RADIO, REQUEST
 from ...model.objects import ADAPTERS, PERIPHERALS, name_of, parse_address
 from ...problem import OK, UNFINISHED, USAGE, Problem
 from ...terminal import Terminal
@@ -31,8 +31,8 @@ def adopt(kubectl: Kubectl, terminal: Terminal, device: str, *, discard: bool, y
     turn, because it may be the one that works.
 
     `device` is the address of a device or a radio, or the name of a held Secret. Unless `yes` is
-    set, the user has to confirm before a key is discarded or replaced. A device that was blocked
-    stays blocked. Returns the exit status.
+    set, the user has to confirm before a key is discarded or replaced. A device that was blocked,
+    shared with the node or reserved stays so. Returns the exit status.
     """
     terminal.wait()
     kubectl = kubectl.without_namespace().with_namespace(operator_namespace(kubectl))
@@ -57,10 +57,11 @@ def adopt(kubectl: Kubectl, terminal: Terminal, device: str, *, discard: bool, y
     ):
         terminal.say("Nothing was changed.")
         return UNFINISHED
+    if not (discard or is_identity):
+        bond = _keep_restrictions(kubectl, bond, present, cluster.peripherals.get(address))
     if discard:
         done = "is deleted."
-    elif not is_identity and _keep_block(kubectl, bond, present, cluster.peripherals.get(address)):
-        bond = stored_keys.annotated(bond, {BLOCKED: "true"})
+    elif not is_identity and stored_keys.is_blocked(None, bond):
         done = (
             "is adopted, and the device stays blocked. To use it, run: kubectl bluetooth unblock"
             f" {address}"
@@ -127,29 +128,26 @@ def _refuse_stranding(replacement: Replacement, held_name: str) -> None:
         )
 
 
-def _keep_block(
+def _keep_restrictions(
     kubectl: Kubectl, bond: Object, present: Object | None, peripheral: Object | None
-) -> bool:
-    """Keep a blocked device blocked when its key is adopted, and return whether it is blocked.
+) -> Object:
+    """Keep a device blocked, shared or reserved, and return `bond` annotated accordingly.
 
     `bond` is the Secret with the key that the user puts into use, and `present` is the device's
-    existing Secret. The device counts as blocked if `bond` or the cluster says so.
-
-    If only `bond` says so, the Peripheral is patched if there is one, because it overrules the
-    annotation of a Secret and a restore can have lifted its block. Otherwise `present` is annotated
-    if it stores the same key, because the caller does not rewrite that Secret.
+    existing Secret. If `bond` adds a restriction, the Peripheral is patched if there is one,
+    because it overrules the annotations of a Secret. Otherwise `present` is patched if it stores
+    the same key, because the caller does not rewrite that Secret.
     """
-    was_blocked = stored_keys.is_blocked(None, bond)
-    is_blocked = stored_keys.is_blocked(peripheral, present)
-    if was_blocked and not is_blocked and peripheral is not None:
-        name = peripheral["metadata"]["name"]
-        patch = json.dumps({"spec": {"trusted": False}})
-        kubectl.run("patch", PERIPHERALS, name, "--type=merge", f"--patch={patch}")
-    elif was_blocked and not is_blocked and present is not None and has_same_key(bond, present):
+    spec = stored_keys.with_arriving_key(bond, peripheral, present)
+    is_new = spec != stored_keys.restrictions(peripheral, present)
+    if is_new and peripheral is not None:
+        kubectl.patch(PERIPHERALS, peripheral["metadata"]["name"], {"trusted": False})
+    elif is_new and present is not None and has_same_key(bond, present):
+        patch = json.dumps(stored_keys.restriction_patch(present, spec))
         kubectl.run(
-            "annotate", "secret", present["metadata"]["name"], f"{BLOCKED}=true", "--overwrite"
+            "patch", "secrets", bond["metadata"]["name"], "--type=merge", f"--patch={patch}"
         )
-    return was_blocked or is_blocked
+    return stored_keys.restricted(bond, spec)
 
 
 def _as_used(held: Object) -> Object:

@@ -18,7 +18,7 @@ from ...terminal import Terminal
 from . import backup_files
 from .key_comparison import has_same_key
 from .namespace import operator_namespace
-from .unpaired import with_origin
+from .settings_merge import SAVED_AT, with_origin
 
 
 def backup(kubectl: Kubectl, terminal: Terminal, file: str, force: bool) -> int:
@@ -87,8 +87,12 @@ def contents(cluster: Objects) -> list[Object]:
         and stored_keys.address(name) not in unpaired
         and not _is_deleted(secret)
     ]
-    adapters = map(with_origin, cluster.adapters.values())
-    return [*map(stored_keys.portable, (*adapters, *kept.values(), *secrets))]
+    now = {SAVED_AT: time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())}
+    settings = (
+        stored_keys.annotated(with_origin(item), now)
+        for item in (*cluster.adapters.values(), *kept.values())
+    )
+    return [*map(stored_keys.portable, (*settings, *secrets))]
 
 
 def _rescue(terminal: Terminal, path: Path, items: list[Object]) -> list[Object]:

@@ -19,7 +19,7 @@ from ...model.objects import GROUP, is_address, name_of
 from ...model.text import readable
 from ...problem import USAGE, Problem
 from .documents import DamagedError, parse
-from .unpaired import with_origin
+from .settings_merge import with_origin, without_origin
 
 _LARGEST = 256 * 2**20  # bytes of one file
 _LARGEST_SECRET = 2**20  # bytes of data; MaxSecretSize in k8s.io/api/core/v1/types.go
@@ -43,7 +43,11 @@ def read(files: Sequence[str]) -> tuple[Objects, list[str]]:
                 name = item["metadata"]["name"]
                 if not _is_ours(item):
                     others.append(readable(f"{item['kind']} {name}"))
-                elif places[item["kind"]].setdefault(name, own := _checked(item)) != own:
+                    continue
+                own = _checked(item)
+                if without_origin(places[item["kind"]].setdefault(name, own)) != without_origin(
+                    own
+                ):
                     raise Problem(f"The backup has two versions of {item['kind']} {name}.", USAGE)
         except OSError as error:
             raise Problem(f"{file} cannot be read: {error.strerror}.", USAGE) from None

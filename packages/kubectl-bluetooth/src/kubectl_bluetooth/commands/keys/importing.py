@@ -75,7 +75,7 @@ def import_bonds(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     new, notes = import_plan.objects(
         bonds, shared, folder.identities, privacy, target.objects, present
     )
-    plan = [*Restore(new, target.objects, target.has_crds, verb="Import").plan(), *notes]
+    plan = [*Restore(new, target.objects, target.has_crds, is_import=True).plan(), *notes]
     return target.write(terminal, plan, "Import", dry_run=options.dry_run, yes=options.yes)
 
 

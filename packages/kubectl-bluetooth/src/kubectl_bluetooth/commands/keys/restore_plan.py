@@ -1,6 +1,7 @@
 """Plans the writes of a restore by comparing a backup with the cluster's current objects.
 
 The plan contains only what still differs, so an interrupted restore can simply be run again.
+`settings_merge` decides which fields of an existing object a backup may overwrite.
 
 The order of the writes matters while the operator is running. The operator creates a new identity
 key when it sees `spec.privacy` on an Adapter, so identity keys are written before Adapters. It lets
@@ -12,18 +13,20 @@ from __future__ import annotations
 
 import base64
 import json
+import shlex
 from collections.abc import Collection, Iterator
+from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import Literal
 
 from ...cluster import stored_keys
 from ...cluster.kubectl import Object
-from ...cluster.stored_keys import BLOCKED, Objects
-from ...model.ownership import RESERVED_FOR
+from ...cluster.stored_keys import BLOCKED, RESTORED, Objects, marks
 from ...model.text import readable
 from .key_comparison import has_same_key
 from .replacement import Replacement
-from .unpaired import SAVED_FROM
+from .settings_merge import SAVED_FROM, merged, settings
 
 _WHAT = {
     "bond": "the key of {}",
@@ -31,9 +34,9 @@ _WHAT = {
     "identity": "the identity key of radio {}",
     "spec": "the settings of {}",
 }
-# The fields of a Peripheral that a restore may always set. `trusted` and `reservedFor` have their
-# own rules. Every other field, such as useCable or sharedWithNode, gives access to the device.
-_PREFERENCES = ("alias", "idleTimeoutSeconds", "inputKind", "trusted", RESERVED_FOR)
+# The fields of a Peripheral that let a USB device speak for the device, or let the device type on
+# the node.
+_ACCESS = ("useCable", "sharedWithNode")
 
 
 @dataclass(frozen=True)
@@ -60,9 +63,10 @@ class Restore:
     has_crds: bool = True
     # The addresses of the devices and radios whose keys in the cluster may be replaced.
     replaced: Collection[str] = ()
-    # The word that begins the description of a step that creates a key.
-    verb: str = "Restore"
-    # The addresses of the devices that were unpaired after the backup. They return blocked.
+    # Whether `backup` contains the objects of an import. Its settings are a user's decisions, which
+    # no later restore overwrites.
+    is_import: bool = False
+    # The addresses of the devices that may have been unpaired since. They return blocked.
     unpaired: Collection[str] = ()
 
     def plan(self) -> list[Write | str]:
@@ -76,8 +80,8 @@ class Restore:
             *(entry for kind in ("Peripheral", "Adapter") for entry in self._objects(kind)),
             *self._secrets("spec", "held", "bond"),
             *(
-                f"{device} is restored as blocked, because it was removed after the backup. If you"
-                f" still have the device, run: kubectl bluetooth unblock {device}"
+                f"{device} is restored as blocked, because this cluster lacks it, so it may have"
+                f" been unpaired. To use it, run: kubectl bluetooth unblock {device}"
                 for device in sorted(self.unpaired)
             ),
         ]
@@ -85,29 +89,25 @@ class Restore:
     def _objects(self, kind: str) -> Iterator[Write | str]:
         """Yield the steps and notes that restore all Adapters or all Peripherals of the backup."""
         is_radio = kind == "Adapter"
-        saved, present = (
+        items, existing = (
             objects.adapters if is_radio else objects.peripherals
             for objects in (self.backup, self.cluster)
         )
-        for name, original in sorted(saved.items()):
-            item = original
-            secret = self.cluster.secrets.get(f"bluetooth-bond-{name}")
-            is_blocked = name not in present and stored_keys.is_blocked(None, secret)
-            is_blocked_since = is_blocked and not stored_keys.is_blocked(item, None)
-            if not is_radio and (is_blocked_since or name in self.unpaired):
-                spec = {field: value for field, value in item["spec"].items() if value is not True}
-                item = {**item, "spec": spec | {"trusted": False}}
-            if not is_radio and (kept := self._withheld(name)):
-                spec = {field: value for field, value in item["spec"].items() if field not in kept}
-                item = {**item, "spec": spec}
-                yield (
-                    f"{name} was changed after the backup, so it does not get {_listed(kept, '')}."
-                    f" To set that, run: kubectl edit peripheral {name}"
-                )
+        for name, saved in sorted(items.items()):
+            item = saved
+            if not self.is_import:
+                item = merged(saved, self._present(saved)) if is_radio else self._devices[name]
             waiting = _spec_secret(item)
             left = self.cluster.secrets.get(waiting["metadata"]["name"])
+            if name in existing:
+                yield from update(saved, existing[name], item)
+            else:
+                yield from _left_out(saved, self._present(saved), item)
             if self.has_crds:
-                yield from _object(item, present.get(name))
+                if name not in existing:
+                    yield Write(
+                        f"Create {kind} {name}{_listed(item['spec'], ' with ')}", "create", item
+                    )
                 if left is not None:
                     yield Write(f"Delete the waiting settings of {name}", "delete", left)
             elif left is None or left["data"] != waiting["data"]:
@@ -115,30 +115,64 @@ class Restore:
                 text += _listed(item["spec"], ": ")
                 yield Write(text, "patch" if left else "create", waiting)
 
-    def _withheld(self, device: str) -> Object:
-        """Return the saved fields that would give access which a user may have taken away since.
+    def _present(self, saved: Object) -> Object:
+        """Return the cluster's version of an object, or the one that the operator would create."""
+        name = saved["metadata"]["name"]
+        existing = self.cluster.adapters if saved["kind"] == "Adapter" else self.cluster.peripherals
+        if name in existing:
+            return existing[name]
+        waiting: Object = {"metadata": {}, "spec": {}}
+        with suppress(KeyError, ValueError):
+            left = self.cluster.secrets[_spec_secret(saved)["metadata"]["name"]]
+            waiting |= json.loads(base64.b64decode(left["data"]["object"]))
+        key = self.cluster.secrets.get(f"bluetooth-bond-{name}")
+        return waiting | {"spec": waiting["spec"] | stored_keys.restrictions(None, key)}
 
-        A Peripheral that the operator has created from the same key, and that nobody has edited,
-        has only the defaults. It gets all fields of the backup.
+    @cached_property
+    def _devices(self) -> dict[str, Object]:
+        """The Peripherals of the backup as they are after the restore, indexed by name.
+
+        A device does not get a name that a user has given to another device since the backup,
+        because a claim that selects this name could then get either device.
         """
-        present = self.cluster.peripherals.get(device)
-        if present is None:
-            return {}
-        saved = self.backup.peripherals[device]
-        saved_key = self.backup.secrets.get(f"bluetooth-bond-{device}")
-        present_key = self.cluster.secrets.get(f"bluetooth-bond-{device}")
-        is_edited = present["metadata"].get("generation", 1) > 1
-        is_paired_again = saved_key and present_key and not has_same_key(saved_key, present_key)
-        was_trusted = not stored_keys.is_blocked(saved, None)
-        is_blocked_since = was_trusted and stored_keys.is_blocked(present, None)
-        if not (is_edited or is_paired_again or is_blocked_since):
-            return {}
-        spec = present.get("spec") or {}
-        return {
-            field: value
-            for field, value in saved["spec"].items()
-            if field not in _PREFERENCES and value and spec.get(field) != value
+        saved = self.backup.peripherals
+        devices = {name: self._device(name) for name in saved}
+        taken = [
+            alias
+            for name, item in (self.cluster.peripherals | devices).items()
+            if (alias := settings(item).get("alias")) != settings(saved.get(name, {})).get("alias")
+        ]
+        return devices | {
+            name: self._device(name, "alias")
+            for name, item in saved.items()
+            if (alias := settings(item).get("alias")) and alias in taken
         }
+
+    def _device(self, name: str, *fields: str) -> Object:
+        """Return a Peripheral of the backup as it is after the restore. `fields` stay unchanged.
+
+        Some decisions are not edits of a Peripheral, and only the keys show them.
+        """
+        saved = self.backup.peripherals[name]
+        present = self._present(saved)
+        if name in self.unpaired:
+            present = present | {"spec": {"trusted": False}}
+        saved_key = self.backup.secrets.get(f"bluetooth-bond-{name}")
+        present_key = self.cluster.secrets.get(f"bluetooth-bond-{name}")
+        if name in self.replaced:
+            present_key = None
+        is_paired_again = saved_key and present_key and not has_same_key(saved_key, present_key)
+        is_blocked = stored_keys.is_blocked(present, None)
+        is_blocked_since = is_blocked and not stored_keys.is_blocked(saved, None)
+        kept = set(fields)
+        if is_paired_again or is_blocked_since or name in self.unpaired:
+            kept |= settings(saved).keys() & _ACCESS
+        if present_key and RESTORED not in marks(present, "annotations"):
+            # The key repeats a sharing or a reservation, so it shows that a user has ended one,
+            # even if the Peripheral was created again since. A new pairing ends both.
+            recorded = stored_keys.restrictions(saved if is_paired_again else None, saved_key)
+            kept |= recorded.keys() - stored_keys.restrictions(None, present_key).keys()
+        return merged(saved, present, kept)
 
     def _secrets(self, *roles: str) -> Iterator[Write | str]:
         """Yield the steps and notes that restore the backup's Secrets of these `roles`, in order.
@@ -161,7 +195,6 @@ class Restore:
         what = _WHAT[role].format(address)
         present = self.cluster.secrets.get(name)
         known = self.cluster.peripherals.get(address)
-        saved = self.backup.peripherals.get(address)
         if known is not None and "deletionTimestamp" in known["metadata"]:
             yield f"{address} is being unpaired. To restore it, run this command again afterwards."
             return
@@ -169,18 +202,26 @@ class Restore:
             return
         if role in ("bond", "held") and address in self.unpaired:
             secret = stored_keys.annotated(secret, {BLOCKED: "true"})
-        elif role == "bond" and stored_keys.is_blocked(saved, secret):
-            secret = stored_keys.annotated(secret, {BLOCKED: "true"})
-            if known is not None and saved is None and not stored_keys.is_blocked(known, None):
+        is_other_key = (
+            present and role in ("bond", "identity") and not has_same_key(secret, present)
+        )
+        if role == "bond":
+            spec = stored_keys.with_arriving_key(secret, known, present)
+            is_new = spec != stored_keys.restrictions(known, present)
+            if address in self.backup.peripherals and not self.is_import:
+                spec = stored_keys.restrictions(self._devices[address], None)
+            elif known is not None and is_new:
                 yield Write(f"Block {address}", "patch", _with_spec(known, {"trusted": False}))
-        elif role == "bond" and stored_keys.is_blocked(known, present):
-            # The Secret that is replaced may be the only record of the block.
-            secret = stored_keys.annotated(secret, {BLOCKED: "true"})
+                yield _blocked_note(address)
+            secret = stored_keys.restricted(secret, spec)
+            stays = not (is_other_key and address in self.replaced)
+            # Without a Peripheral, the operator takes the restrictions from the key.
+            if present and stays and not known and spec != stored_keys.restrictions(None, present):
+                text = f"Update the settings that are kept with {what}{_listed(spec, ': ')}"
+                yield Write(text, "patch", stored_keys.restriction_patch(present, spec))
         if present is None:
-            yield Write(f"{self.verb} {what}", "create", secret)
-        elif role in ("held", "spec") or has_same_key(secret, present):
-            return
-        else:
+            yield Write(f"{'Import' if self.is_import else 'Restore'} {what}", "create", secret)
+        elif is_other_key:
             yield self._other_key(name, secret, present)
 
     def _other_key(self, name: str, secret: Object, present: Object) -> Write | str:
@@ -198,40 +239,65 @@ class Restore:
         return f"{note} To use the version in the backup, add --replace {address}."
 
 
-def _object(saved: Object, present: Object | None) -> Iterator[Write | str]:
-    """Yield the step that creates or updates an Adapter or a Peripheral from its backup.
+def update(saved: Object, present: Object, desired: Object) -> Iterator[Write | str]:
+    """Yield the step that turns an Adapter or a Peripheral into `desired`, and notes about it.
 
-    The fields of the saved spec overwrite the present values, except that a blocked device stays
-    blocked, and a reserved device keeps its namespace. Both yield a note. Labels and annotations
-    are only added. No step is yielded if nothing differs.
+    `saved` is the object in the backup. Labels and annotations are only added. No step is yielded
+    if nothing differs.
     """
-    kind = saved["kind"]
     name = saved["metadata"]["name"]
-    if present is None:
-        yield Write(f"Create {kind} {name}{_listed(saved['spec'], ' with ')}", "create", saved)
-        return
-    spec = present.get("spec") or {}
-    changed = {field: value for field, value in saved["spec"].items() if spec.get(field) != value}
-    if changed.get("trusted") and stored_keys.is_blocked(present, None):
-        del changed["trusted"]
-        yield f"{name} stays blocked, although the backup trusts it."
-    if RESERVED_FOR in changed and (owner := spec.get(RESERVED_FOR)):
-        del changed[RESERVED_FOR]
-        yield f"{name} stays reserved for the namespace {owner}, unlike in the backup."
+    changed = _changes(present, desired)
+    blocks = stored_keys.is_blocked(desired, None) and not stored_keys.is_blocked(present, None)
+    if blocks:
+        changed["trusted"] = False
     metadata = {}
     for part in ("labels", "annotations"):
-        own = stored_keys.marks(present, part)
-        if stored_keys.marks(saved, part).get(SAVED_FROM, "") == present["metadata"].get("uid"):
+        own = marks(present, part)
+        wanted = marks(desired, part)
+        if wanted.get(SAVED_FROM, "") == present["metadata"].get("uid"):
             # The Adapter from which the backup was saved is recognised without the annotation.
-            own[SAVED_FROM] = ""
-        if new := {
-            key: text for key, text in stored_keys.marks(saved, part).items() if key not in own
-        }:
+            del wanted[SAVED_FROM]
+        if not changed and RESTORED not in own:
+            wanted.pop(RESTORED, None)
+        elif own.get(RESTORED) != wanted.get(RESTORED):
+            own.pop(RESTORED, None)
+        if new := {key: text for key, text in wanted.items() if key not in own}:
             metadata[part] = new
     if changed or metadata:
         body = _with_spec(saved, changed)
         body["metadata"] |= metadata
-        yield Write(f"Update {kind} {name}{_listed(changed, ': ')}", "patch", body)
+        yield Write(f"Update {saved['kind']} {name}{_listed(changed, ': ')}", "patch", body)
+    if blocks:
+        yield _blocked_note(name)
+    yield from _left_out(saved, present, desired)
+
+
+def _blocked_note(device: str) -> str:
+    return (
+        f"{device} gets blocked, because the backup blocks it. To use it, run: kubectl bluetooth"
+        f" unblock {device}"
+    )
+
+
+def _left_out(saved: Object, present: Object, desired: Object) -> Iterator[str]:
+    """Yield notes about the settings in a backup that an Adapter or a Peripheral does not get."""
+    name = saved["metadata"]["name"]
+    if stored_keys.is_blocked(present, None) and not stored_keys.is_blocked(saved, None):
+        yield f"{name} stays blocked, although the backup trusts it."
+    if missing := _changes(desired, saved):
+        kind = saved["kind"].lower()
+        patch = shlex.quote(json.dumps({"spec": missing}))
+        yield (
+            f"{name} does not get {_listed(missing, '')}, because that could undo a later decision."
+            f" To set that, run: kubectl patch {kind} {name} --type merge -p {patch}"
+        )
+
+
+def _changes(before: Object, after: Object) -> Object:
+    """Return the merge patch from the settings of one object to the settings of another."""
+    old = settings(before)
+    new = settings(after)
+    return {name: new.get(name) for name in new | old if new.get(name) != old.get(name)}
 
 
 def _with_spec(item: Object, spec: Object) -> Object:

@@ -14,7 +14,8 @@ from ...model.objects import ADAPTERS, PERIPHERALS
 from ...problem import OK, UNFINISHED, Problem
 from ...terminal import Terminal
 from .namespace import operator_namespace
-from .restore_plan import Write
+from .restore_plan import Write, update
+from .settings_merge import merged
 
 _KINDS = {"Adapter": ADAPTERS, "Peripheral": PERIPHERALS, "Secret": "secrets"}
 
@@ -69,7 +70,7 @@ class Target:
             return UNFINISHED
         for step in steps:
             try:
-                _run(self.kubectl, step)
+                _run(self.kubectl, terminal, step)
             except KubectlError as error:
                 raise Problem(f"{step.text}: {error}\nNo key is lost. {_remedy(error)}") from None
         then = "Press a button on each device"
@@ -96,10 +97,10 @@ def _remedy(error: KubectlError) -> str:
     return "Run the command again."
 
 
-def _run(kubectl: Kubectl, step: Write) -> None:
+def _run(kubectl: Kubectl, terminal: Terminal, step: Write) -> None:
     """Create, patch, replace or delete the object of one step of a restore or an import.
 
-    If an Adapter or a Peripheral to create exists already, its spec is patched instead. Raises
+    If an Adapter or a Peripheral to create exists already, it is updated instead. Raises
     KubectlError.
     """
     body = step.body
@@ -112,14 +113,13 @@ def _run(kubectl: Kubectl, step: Write) -> None:
             except KubectlError as error:
                 if error.reason != "AlreadyExists" or kind not in (ADAPTERS, PERIPHERALS):
                     raise
-                # The operator has just created the object, so patch it instead. Leave
-                # `trusted: true` out, because a restore never unblocks a device.
-                spec = {
-                    field: value
-                    for field, value in body["spec"].items()
-                    if (field, value) != ("trusted", True)
-                }
-                kubectl.patch(kind, name, spec)
+                # The operator has created the object since the plan was made.
+                present = kubectl.get(kind, name)
+                for entry in update(body, present, body | {"spec": merged(body, present)["spec"]}):
+                    if isinstance(entry, Write):
+                        _run(kubectl, terminal, entry)
+                    else:
+                        terminal.result(entry, "bold")
         case "patch":
             kubectl.run("patch", kind, name, "--type=merge", f"--patch={json.dumps(body)}")
         case "replace":

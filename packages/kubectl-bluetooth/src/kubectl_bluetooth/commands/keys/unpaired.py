@@ -1,9 +1,10 @@
-"""Tells which devices of a backup were unpaired in the cluster into which it is restored.
+"""Tells which devices of a backup may have been unpaired in the cluster into which it is restored.
 
 An unpairing leaves no record. So a device counts as unpaired if the cluster has neither its key nor
-its Peripheral, although the cluster must have had both. For example, a backup of Monday is restored
-on Friday into the same cluster, which has lost one gamepad meanwhile. A new cluster lacks that
-gamepad too, but it has never had it.
+its Peripheral, although the backup is related to the cluster. For example, a backup of Monday is
+restored on Friday into the same cluster, which has lost one gamepad meanwhile. A new cluster lacks
+that gamepad too, but it has never had it. The result is a suspicion: a cluster that has got only an
+older backup looks the same.
 
 The Adapters tell the two clusters apart, because they outlast every unpairing. Each Adapter in a
 backup is annotated with its UID. A restore copies that annotation after it has written the
@@ -13,24 +14,13 @@ Peripherals, so a cluster into which the backup was once restored is recognised 
 from __future__ import annotations
 
 from ...cluster import stored_keys
-from ...cluster.kubectl import Object
 from ...cluster.stored_keys import FIRST_PAIRED, RADIO, Objects, marks
-from ...model.objects import GROUP
 from .key_comparison import has_same_key
-
-SAVED_FROM = f"{GROUP}/saved-from"
-
-
-def with_origin(item: Object) -> Object:
-    """Return an Adapter of a cluster annotated with its UID, and any other object unchanged."""
-    uid = item["metadata"].get("uid")
-    if item["kind"] != "Adapter" or not uid:
-        return item
-    return stored_keys.annotated(item, {SAVED_FROM: uid})
+from .settings_merge import SAVED_FROM
 
 
 def unpaired_devices(backup: Objects, cluster: Objects) -> set[str]:
-    """Return the addresses of the backup's devices that this cluster once had, and has no more."""
+    """Return the addresses of the backup's devices that this cluster lacks, but may have had."""
     missing = _devices(backup) - _devices(cluster)
     if _shares_a_key(backup, cluster):
         return missing

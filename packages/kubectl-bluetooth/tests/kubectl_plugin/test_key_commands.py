@@ -2,8 +2,10 @@
 
 import base64
 import json
+import os
 import stat
 import time
+from contextlib import contextmanager, nullcontext
 
 import pytest
 from kubectl_bluetooth.cluster.kubectl import Kubectl, KubectlError
@@ -435,6 +437,56 @@ def test_a_backup_is_private_and_replaces_a_file_only_with_force(cluster, termin
     backup(KUBECTL, terminal, str(path), force=True)
     assert BOND_NAME in path.read_text()
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
+
+
+@contextmanager
+def stdout_in(path):
+    """Let the file descriptor 1 append to a file."""
+    original = os.dup(1)
+    with open(path, "ab") as file:  # noqa: PTH123
+        os.dup2(file.fileno(), 1)
+    try:
+        yield
+    finally:
+        os.dup2(original, 1)
+        os.close(original)
+
+
+# The argument, and the content of stdout's file (None for a device) -> whether the command fails.
+REDIRECTIONS = {
+    "backup > out": ("", "", True),
+    "backup >> out, as for a log": ("", "yesterday", False),
+    "backup > /dev/null": ("", None, False),
+    "backup . > out": (".", "", False),
+    "backup NAME > out": ("bluetooth-backup-mine.json", "", False),
+}
+
+
+@pytest.mark.parametrize(("file", "content", "fails"), REDIRECTIONS.values(), ids=REDIRECTIONS)
+def test_a_backup_without_a_name_fails_if_it_leaves_the_users_file_empty(
+    cluster, terminal, tmp_path, monkeypatch, file, content, fails
+):
+    monkeypatch.chdir(tmp_path)
+    cluster.add(bond("11"))
+    out = tmp_path / "out"
+    out.write_text(content or "")
+    outcome = (
+        pytest.raises(Problem, match="which is in bluetooth-backup-") if fails else nullcontext()
+    )
+    with stdout_in(os.devnull if content is None else out), outcome:
+        backup(KUBECTL, terminal, file, force=False)
+    (written,) = tmp_path.glob("bluetooth-backup-*.json")
+    assert (BOND_NAME in written.read_text(), out.read_text()) == (True, content or "")
+
+
+def test_a_dash_writes_the_keys_to_stdout_or_fails(cluster, terminal, tmp_path, capsys):
+    cluster.add(bond("11"))
+    with stdout_in("/dev/full"), pytest.raises(Problem, match="No space left"):
+        backup(KUBECTL, terminal, "-", force=False)
+    assert "Saved" not in capsys.readouterr().err
+    with stdout_in(tmp_path / "out"):
+        assert backup(KUBECTL, terminal, "-", force=False) == OK
+    assert json.loads((tmp_path / "out").read_text())["items"][0]["data"] == bond("11")["data"]
 
 
 OTHER = "a0-ab-51-33-b7-13"

@@ -6,6 +6,7 @@ import json
 import os
 import shlex
 import shutil
+import stat
 import tempfile
 import time
 from pathlib import Path
@@ -20,13 +21,19 @@ from .key_comparison import has_same_key
 from .namespace import operator_namespace
 from .settings_merge import SAVED_AT, with_origin
 
+_STDOUT = 1  # the file descriptor
+
 
 def backup(kubectl: Kubectl, terminal: Terminal, file: str, force: bool) -> int:
     """Save the cluster's keys, Adapters and Peripherals as JSON. Return the exit status.
 
     `file` is a path, or "-" for stdout. If it is empty or a folder, the backup gets a new name with
     the current time. An existing file is replaced only with `force`, and no key in it is lost.
+
+    Without `file`, a redirection of stdout to a file raises Problem. The backup is saved first,
+    because the shell may just have emptied the previous one.
     """
+    is_redirected = not file and _is_stdout_an_empty_file()
     path = Path(file)
     if path.is_dir():
         path /= time.strftime("bluetooth-backup-%Y%m%d-%H%M%S.json")
@@ -49,7 +56,7 @@ def backup(kubectl: Kubectl, terminal: Terminal, file: str, force: bool) -> int:
     text = json.dumps({"apiVersion": "v1", "kind": "List", "items": items}, indent=1) + "\n"
     if file == "-":
         terminal.ready()
-        print(text, end="")
+        _print(text)
     else:
         _write(path, text)
     count = sum(stored_keys.role(item["metadata"]["name"]) == "bond" for item in secrets)
@@ -66,7 +73,31 @@ def backup(kubectl: Kubectl, terminal: Terminal, file: str, force: bool) -> int:
             "Also save /etc/bluetooth.liken.sh/keys of a node. The backup cannot be read without"
             f" these keys from that file: {needed}."
         )
+    if is_redirected:
+        raise Problem(
+            f'The file after ">" does not contain the backup, which is in {path}. To choose the'
+            " name, run: kubectl bluetooth backup FILE",
+            USAGE,
+        )
     return OK
+
+
+def _is_stdout_an_empty_file() -> bool:
+    """Return whether stdout is an empty regular file, as after `> pads.json` in a shell."""
+    try:
+        status = os.fstat(_STDOUT)
+    except OSError:
+        return False
+    return stat.S_ISREG(status.st_mode) and not status.st_size
+
+
+def _print(text: str) -> None:
+    """Write a backup to stdout. Raises Problem, for example if the disk is full."""
+    try:
+        with open(_STDOUT, "wb", closefd=False) as stream:
+            stream.write(text.encode())
+    except OSError as error:
+        raise Problem(f"The backup cannot be written to stdout: {error.strerror}.") from None
 
 
 def contents(cluster: Objects) -> list[Object]:

@@ -598,6 +598,8 @@ STORIES = {
     "a backup without a time, and an edited Peripheral": ([is_at("old", 4, FREED), "0.7.0"], FREED),
     "a new Peripheral was edited": ([is_at("new", 2, FREED), "monday"], FREED),
     "the datastore went back to a snapshot": ([is_at("old", 3, MONDAY), "friday"], FRIDAY),
+    "that snapshot lacks the reservation": ([is_at("old", 2, {}), "monday"], MONDAY),
+    "an older backup after a newer one that has changed nothing": ([is_at("new", 1, FRIDAY), "friday", "0.7.0"], FRIDAY),
     "an edit after that restore": ([is_at("old", 3, MONDAY), "friday", edits(alias="Mine"), "friday"], FRIDAY | {"alias": "Mine"}),
     "a newer backup after an older one": (["monday", "friday"], FRIDAY),
     "a backup with a time after one without": (["0.7.0", "friday"], FRIDAY),

@@ -49,7 +49,7 @@ PLANS = {
     "the operator has created the object": ([UNTRUSTED], [TRUSTED], [f"Update Peripheral {PAD}: trusted=false", f"{PAD} gets blocked"]),
     "a later block": ([TRUSTED], [UNTRUSTED], [f"{PAD} stays blocked"]),
     "a later block, and no Peripheral": ([TRUSTED], [secret(annotations={BLOCKED: "true"})], [f"{PAD} stays blocked", f"Create Peripheral {PAD} with trusted=false"]),
-    "only the Secret knows the block": ([secret(annotations={BLOCKED: "true"})], [TRUSTED], ["Block", f"{PAD} gets blocked", "Restore the key"]),
+    "only the Secret knows the block": ([secret(annotations={BLOCKED: "true"})], [TRUSTED], [f"Block {PAD}, because its saved key", "Restore the key"]),
     "only the Secrets exist": ([secret(annotations={BLOCKED: "true"})], [secret()], [f"Update the settings that are kept with the key of {PAD}: trusted=false"]),
     "the same key with another name": ([secret()], [secret(info=f"[General]\nName=A\n{KEY}")], []),
     "another key": ([secret()], [secret(info="[LinkKey]\nKey=22\n")], ["The cluster keeps"]),

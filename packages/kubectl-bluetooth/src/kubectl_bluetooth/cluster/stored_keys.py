@@ -190,7 +190,8 @@ def restriction_patch(secret: Object, spec: Object) -> Object:
 
 def restricted(secret: Object, spec: Object) -> Object:
     """Return a copy of a bond's Secret that repeats the `restrictions` in a spec."""
-    patched = marks(secret, "annotations") | marks(restriction_patch(secret, spec), "annotations")
+    patch = restriction_patch(secret, spec)["metadata"]["annotations"]
+    patched: Object = marks(secret, "annotations") | patch
     annotations = {name: text for name, text in patched.items() if text is not None}
     return {**secret, "metadata": {**secret["metadata"], "annotations": annotations}}
 

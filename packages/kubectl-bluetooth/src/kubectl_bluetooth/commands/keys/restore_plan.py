@@ -26,7 +26,7 @@ from ...cluster.stored_keys import BLOCKED, RESTORED, Objects, marks
 from ...model.text import readable
 from .key_comparison import has_same_key
 from .replacement import Replacement
-from .settings_merge import SAVED_FROM, merged, settings
+from .settings_merge import SAVED_FROM, is_saved_from, merged, settings
 
 _WHAT = {
     "bond": "the key of {}",
@@ -94,9 +94,7 @@ class Restore:
             for objects in (self.backup, self.cluster)
         )
         for name, saved in sorted(items.items()):
-            item = saved
-            if not self.is_import:
-                item = merged(saved, self._present(saved)) if is_radio else self._devices[name]
+            item = self._radio(saved) if is_radio else self._devices[name]
             waiting = _spec_secret(item)
             left = self.cluster.secrets.get(waiting["metadata"]["name"])
             if name in existing:
@@ -105,9 +103,8 @@ class Restore:
                 yield from _left_out(saved, self._present(saved), item)
             if self.has_crds:
                 if name not in existing:
-                    yield Write(
-                        f"Create {kind} {name}{_listed(item['spec'], ' with ')}", "create", item
-                    )
+                    text = f"Create {kind} {name}{_listed(item['spec'], ' with ')}"
+                    yield Write(text, "create", item)
                 if left is not None:
                     yield Write(f"Delete the waiting settings of {name}", "delete", left)
             elif left is None or left["data"] != waiting["data"]:
@@ -128,6 +125,10 @@ class Restore:
         key = self.cluster.secrets.get(f"bluetooth-bond-{name}")
         return waiting | {"spec": waiting["spec"] | stored_keys.restrictions(None, key)}
 
+    def _radio(self, saved: Object) -> Object:
+        """Return an Adapter of the backup as it is after the restore."""
+        return saved if self.is_import else merged(saved, self._present(saved))
+
     @cached_property
     def _devices(self) -> dict[str, Object]:
         """The Peripherals of the backup as they are after the restore, indexed by name.
@@ -136,6 +137,8 @@ class Restore:
         because a claim that selects this name could then get either device.
         """
         saved = self.backup.peripherals
+        if self.is_import:
+            return saved
         devices = {name: self._device(name) for name in saved}
         taken = [
             alias
@@ -159,15 +162,15 @@ class Restore:
             present = present | {"spec": {"trusted": False}}
         saved_key = self.backup.secrets.get(f"bluetooth-bond-{name}")
         present_key = self.cluster.secrets.get(f"bluetooth-bond-{name}")
-        if name in self.replaced:
-            present_key = None
-        is_paired_again = saved_key and present_key and not has_same_key(saved_key, present_key)
+        differs = saved_key and present_key and not has_same_key(saved_key, present_key)
+        is_paired_again = differs and name not in self.replaced
         is_blocked = stored_keys.is_blocked(present, None)
         is_blocked_since = is_blocked and not stored_keys.is_blocked(saved, None)
         kept = set(fields)
         if is_paired_again or is_blocked_since or name in self.unpaired:
             kept |= settings(saved).keys() & _ACCESS
-        if present_key and RESTORED not in marks(present, "annotations"):
+        has_history = is_saved_from(saved, present) or RESTORED in marks(present, "annotations")
+        if present_key and not has_history:
             # The key repeats a sharing or a reservation, so it shows that a user has ended one,
             # even if the Peripheral was created again since. A new pairing ends both.
             recorded = stored_keys.restrictions(saved if is_paired_again else None, saved_key)
@@ -202,26 +205,23 @@ class Restore:
             return
         if role in ("bond", "held") and address in self.unpaired:
             secret = stored_keys.annotated(secret, {BLOCKED: "true"})
-        is_other_key = (
-            present and role in ("bond", "identity") and not has_same_key(secret, present)
-        )
+        is_same = present and (role in ("held", "spec") or has_same_key(secret, present))
         if role == "bond":
             spec = stored_keys.with_arriving_key(secret, known, present)
-            is_new = spec != stored_keys.restrictions(known, present)
-            if address in self.backup.peripherals and not self.is_import:
+            if address in self._devices:
                 spec = stored_keys.restrictions(self._devices[address], None)
-            elif known is not None and is_new:
-                yield Write(f"Block {address}", "patch", _with_spec(known, {"trusted": False}))
-                yield _blocked_note(address)
+            elif known and spec != stored_keys.restrictions(known, None):
+                text = f"Block {address}, because its saved key is marked as blocked"
+                yield Write(text, "patch", _with_spec(known, {"trusted": False}))
             secret = stored_keys.restricted(secret, spec)
-            stays = not (is_other_key and address in self.replaced)
+            stays = is_same or address not in self.replaced
             # Without a Peripheral, the operator takes the restrictions from the key.
             if present and stays and not known and spec != stored_keys.restrictions(None, present):
                 text = f"Update the settings that are kept with {what}{_listed(spec, ': ')}"
                 yield Write(text, "patch", stored_keys.restriction_patch(present, spec))
         if present is None:
             yield Write(f"{'Import' if self.is_import else 'Restore'} {what}", "create", secret)
-        elif is_other_key:
+        elif not is_same:
             yield self._other_key(name, secret, present)
 
     def _other_key(self, name: str, secret: Object, present: Object) -> Write | str:
@@ -250,14 +250,18 @@ def update(saved: Object, present: Object, desired: Object) -> Iterator[Write | 
     blocks = stored_keys.is_blocked(desired, None) and not stored_keys.is_blocked(present, None)
     if blocks:
         changed["trusted"] = False
+    is_from_elsewhere = SAVED_FROM in marks(saved, "annotations") and not is_saved_from(
+        saved, present
+    )
     metadata = {}
     for part in ("labels", "annotations"):
         own = marks(present, part)
         wanted = marks(desired, part)
-        if wanted.get(SAVED_FROM, "") == present["metadata"].get("uid"):
+        if not is_from_elsewhere:
             # The Adapter from which the backup was saved is recognised without the annotation.
-            del wanted[SAVED_FROM]
-        if not changed and RESTORED not in own:
+            wanted.pop(SAVED_FROM, None)
+        if not (changed or is_from_elsewhere or RESTORED in own):
+            # A restore into the unchanged cluster writes nothing.
             wanted.pop(RESTORED, None)
         elif own.get(RESTORED) != wanted.get(RESTORED):
             own.pop(RESTORED, None)
@@ -268,15 +272,11 @@ def update(saved: Object, present: Object, desired: Object) -> Iterator[Write | 
         body["metadata"] |= metadata
         yield Write(f"Update {saved['kind']} {name}{_listed(changed, ': ')}", "patch", body)
     if blocks:
-        yield _blocked_note(name)
+        yield (
+            f"{name} gets blocked, because the backup blocks it. To use it, run: kubectl bluetooth"
+            f" unblock {name}"
+        )
     yield from _left_out(saved, present, desired)
-
-
-def _blocked_note(device: str) -> str:
-    return (
-        f"{device} gets blocked, because the backup blocks it. To use it, run: kubectl bluetooth"
-        f" unblock {device}"
-    )
 
 
 def _left_out(saved: Object, present: Object, desired: Object) -> Iterator[str]:

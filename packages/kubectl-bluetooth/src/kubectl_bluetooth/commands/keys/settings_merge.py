@@ -49,6 +49,11 @@ def without_origin(item: Object) -> Object:
     return {**item, "metadata": {**item["metadata"], "annotations": kept}}
 
 
+def is_saved_from(saved: Object, present: Object) -> bool:
+    """Return whether an object of a backup is a copy of this very object of the cluster."""
+    return bool(marks(saved, "annotations").get(SAVED_FROM, "") == present["metadata"].get("uid"))
+
+
 def settings(item: Object) -> Object:
     """Return the fields of an object's spec that differ from their default, except `trusted`."""
     return {
@@ -86,10 +91,9 @@ def _overwritable(saved: Object, present: Object) -> Object | None:
 
     Returns None if the backup may overwrite no field at all.
     """
-    origin = marks(saved, "annotations")
     generation = present["metadata"].get("generation", 1)
-    saved_generation = origin.get(SAVED_GENERATION, "")
-    is_same_object = origin.get(SAVED_FROM, "") == present["metadata"].get("uid")
+    saved_generation = marks(saved, "annotations").get(SAVED_GENERATION, "")
+    is_same_object = is_saved_from(saved, present)
     is_ahead = saved_generation.isdecimal() and int(saved_generation) > generation
     if is_same_object and generation > 1 and not is_ahead:
         return None

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import socket
 import struct
+import time
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -33,7 +34,7 @@ from uinputrelay._hidraw import device, report_filter
 from uinputrelay._hidraw import requests as _requests
 from uinputrelay._hidraw.mirror import HidrawMirror
 
-from ..values import CLAIM, NAMESPACE, NODE, PAD, api_objects
+from ..values import CLAIM, NAMESPACE, NODE, NOW, PAD, api_objects
 from . import gamepad
 from .files import write_json
 
@@ -74,7 +75,9 @@ def write(folder: Path) -> None:
     write_json(folder, "peripheral-cable", peripheral)
     secret = secret_manifest(BOND, NAMESPACE)
     write_json(folder, "secret-features", secret)
-    write_json(folder, "backup-cable", backup.contents(Objects({}, {PAD.dashes: peripheral}, {})))
+    with mock.patch("time.gmtime", return_value=time.gmtime(NOW)):
+        saved = backup.contents(Objects({}, {PAD.dashes: peripheral}, {}))
+    write_json(folder, "backup-cable", saved)
     write_json(folder, "handover-hidraw", dict(_handover()))
 
 

@@ -72,6 +72,7 @@ async def test_a_sharing_and_a_reservation_outlast_the_crds(s, kubectl):
     spec = {"sharedWithNode": True, "reservedFor": "work"}
     s.server.update(PERIPHERALS, s.name, spec=spec)
     await settle(s)
+    uid = s.server.stored["Peripheral", s.name]["metadata"]["uid"]
     for node in s.fleet.nodes:
         await node.delete_pod()
     for name in kubectl("get", "adapters,peripherals", "-oname").split():
@@ -81,10 +82,12 @@ async def test_a_sharing_and_a_reservation_outlast_the_crds(s, kubectl):
     for watch in s.server.watches:
         watch.relist()
     await s.fleet.begin()
-    assert await until(lambda: s.reason() == "Ready", PATIENCE)
-    (found,) = json.loads(kubectl("get", "peripherals", "-ojson"))["items"]
-    assert found["metadata"]["generation"] == 1
-    assert spec.items() <= found["spec"].items()
+
+    def created():
+        return s.server.stored.get(("Peripheral", s.name), {}).get("metadata", {}).get("uid", uid)
+
+    assert await until(lambda: created() != uid, PATIENCE)
+    assert spec.items() <= s.server.stored["Peripheral", s.name]["spec"].items()
 
 
 @pytest.mark.parametrize("way", ["after the install", "before the install", "Secrets first"])

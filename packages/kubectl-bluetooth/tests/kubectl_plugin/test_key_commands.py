@@ -20,12 +20,14 @@ from kubectl_bluetooth.cluster.stored_keys import (
     REQUEST,
     RESERVED,
     SHARED,
+    Objects,
     new_secret,
 )
 from kubectl_bluetooth.commands.keys.adopt import adopt
 from kubectl_bluetooth.commands.keys.backup import backup
 from kubectl_bluetooth.commands.keys.key_comparison import has_same_key
 from kubectl_bluetooth.commands.keys.restore import restore
+from kubectl_bluetooth.commands.keys.restore_plan import Restore
 from kubectl_bluetooth.commands.keys.target import _remedy
 from kubectl_bluetooth.commands.migrate import command
 from kubectl_bluetooth.commands.migrate.plan import Found
@@ -673,6 +675,30 @@ def test_a_device_does_not_get_the_name_that_another_one_has_by_now(
     cluster.add(*device(OTHER, "22", alias=other))
     restore_of([*device(alias="Red"), *device(OTHER, "22", alias="Blue")], User("y"))
     assert [cluster.objects[it]["spec"].get("alias") for it in (PAD, OTHER)] == [expected, other]
+
+
+def test_a_device_that_was_blocked_since_gets_no_access(cluster, restore_of):
+    cluster.add(bond("11", blocked=True))
+    restore_of(device(**RED, **ACCESS), User("y"))
+    assert cluster.objects[PAD]["spec"] == {"trusted": False, **RED}
+
+
+def test_a_restore_overwrites_no_answer_to_an_import(cluster, restore_of):
+    item, key = device(sharedWithNode=True)
+    for step in Restore(
+        Objects({}, {PAD: item}, {BOND_NAME: key}), Objects(), is_import=True
+    ).plan():
+        cluster.add(step.body)
+    assert kept_with_the_key(cluster) == {SHARED: "true"}
+    restore_of(device(**RED), User("y"))
+    assert cluster.objects[PAD]["spec"] == {"trusted": True, "sharedWithNode": True, **RED}
+
+
+def test_a_key_whose_file_may_show_a_block_is_not_marked_as_unblocked(cluster, restore_of):
+    unmarked = bond("11")
+    del unmarked["metadata"]["annotations"][BLOCKED]
+    restore_of([unmarked], User("y"))
+    assert BLOCKED not in cluster.objects[BOND_NAME]["metadata"]["annotations"]
 
 
 def test_a_newer_backup_swaps_two_names(cluster, restore_of):

@@ -1,7 +1,6 @@
 """Restores, late watches and a broken node, with three operators on a real API server and etcd."""
 
 import asyncio
-import json
 import shutil
 from functools import partial
 

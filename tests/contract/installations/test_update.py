@@ -38,8 +38,8 @@ from harness.scenario.system import DEPLOY, NAMESPACE
 from harness.scenario.waiting import until_objects
 from harness.waiting import wait_until
 
+from ..family.test_switched_on import exchanged, paired
 from ..play.test_players import deploy
-from ..play.test_switched_on import exchanged, paired
 from ..play.test_use_with_helm import pair
 
 pytestmark = [

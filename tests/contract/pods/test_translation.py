@@ -10,7 +10,7 @@ import pytest
 from harness.scenario import sdl_controls
 from harness.scenario.waiting import until
 
-from ..play.test_switched_on import is_player, paired, start_game
+from ..family.test_switched_on import is_player, paired, start_game
 from ..radio.test_shared_radio import modelled
 
 pytestmark = [

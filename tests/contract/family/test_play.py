@@ -15,7 +15,7 @@ from harness.scenario import web
 from harness.scenario.phone import phone as browser
 from harness.scenario.scenario import DUALSENSE
 
-from .test_players import deploy, pads, taps_until  # noqa: F401 - pads is a fixture
+from ..play.test_players import deploy, pads, taps_until  # noqa: F401 - pads is a fixture
 from .test_web_pod import page_with
 
 pytestmark = [

@@ -18,12 +18,12 @@ from harness.scenario.phone import phone as browser
 from harness.scenario.scenario import DUALSENSE, condition
 from harness.scenario.waiting import until
 
+from ..play.test_players import deploy
+from ..play.test_use_with_helm import pair
 from ..radio.test_shared_radio import modelled
 from .test_family import RetroArch, drop_out, has_no_wish, pair_as_guest, switch_on
 from .test_play import pair_on_the_page
-from .test_players import deploy
 from .test_switched_on import LIGHTS, is_player, shows
-from .test_use_with_helm import pair
 from .test_web_pod import page_with
 
 pytestmark = [

@@ -14,9 +14,9 @@ from harness.scenario.installation import RELAY
 from harness.scenario.scenario import DUALSENSE
 from harness.scenario.waiting import until
 
+from ..play.test_players import deploy, taps_until, typed
+from ..play.test_use_with_helm import SECONDS, pair
 from ..radio.test_shared_radio import modelled
-from .test_players import deploy, taps_until, typed
-from .test_use_with_helm import SECONDS, pair
 
 pytestmark = [
     pytest.mark.cluster,

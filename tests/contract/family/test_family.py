@@ -24,10 +24,10 @@ from harness.scenario.programs import STILL
 from harness.scenario.scenario import DOMAIN, DUALSENSE
 from harness.scenario.waiting import until
 
+from ..play.test_players import deploy, typed
+from ..play.test_use_with_helm import pair
 from ..radio.test_shared_radio import modelled
-from .test_players import deploy, typed
 from .test_switched_on import LIGHTS, is_player, shows, switch_off
-from .test_use_with_helm import pair
 from .test_web_pod import page_with
 
 pytestmark = [

@@ -23,7 +23,8 @@ def reference(stage: str) -> str:
 
 def archive(stage: str) -> Path:
     """Return the OCI archive of an image; build it if it is not cached."""
-    files = sorted(path for path in CONTEXT.rglob("*") if path.is_file())
+    # The bytecode for the guest appears in this folder too, and differs in each clone.
+    files = sorted(path for path in CONTEXT.rglob("*") if path.is_file() and path.suffix != ".pyc")
     entry = cache.recent_entry(stage, cache.key(*files), lambda folder: _build(stage, folder))
     return entry / "image.tar"
 

@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
-from draplugin.kube import LEASES, NODES, SECRETS, AlreadyExists, Api, NotFound
+from draplugin.kube import LEASES, NODES, RESOURCESLICES, SECRETS, AlreadyExists, Api, NotFound
 
 from harness.bluetooth.virtualnode import BONDS, WHOLE_GUEST, VirtualNode
 from harness.cluster.client import ApiClient
@@ -139,7 +139,7 @@ class SystemUnderTest:
 
     async def clear(self) -> None:
         """Delete all objects, Secrets and CDI files of earlier tests, even with finalizers."""
-        for resource in (PERIPHERALS, ADAPTERS, PAIRINGREQUESTS):
+        for resource in (PERIPHERALS, ADAPTERS, PAIRINGREQUESTS, RESOURCESLICES):
             for item in await self._api.list(resource):
                 name = item["metadata"]["name"]
                 namespace = item["metadata"].get("namespace")

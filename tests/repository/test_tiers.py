@@ -152,12 +152,12 @@ def test_the_quick_tests_use_the_oldest_kubernetes_whatever_the_cache_contains()
 @pytest.mark.parametrize(
     ("uml", "cores", "expected"),
     [
-        (True, 8, ["builds", "3 of: play radio installer browser", "host", "only-qemu"]),
-        (True, 1, ["builds", "2 of: play radio installer browser", "host", "only-qemu"]),
-        (False, 2, ["3 of: installer browser", "host", "play", "radio", "only-qemu"]),
+        (True, 8, ["builds", "5 of: play radio installer browser", "host", "only-qemu"]),
+        (True, 1, ["builds", "3 of: play radio installer browser", "host", "only-qemu"]),
+        (False, 2, ["5 of: installer browser", "host", "play", "radio", "only-qemu"]),
     ],
 )
-def test_three_shards_run_at_once_but_nothing_runs_beside_qemu(uml, cores, expected) -> None:
+def test_several_shards_run_at_once_but_nothing_runs_beside_qemu(uml, cores, expected) -> None:
     planned = stages("all only-qemu radio installer play browser host", uml=uml, cores=cores)
     assert expected == [
         (f"{stage.at_once} of: " if stage.at_once else "") + " ".join(stage.jobs)

@@ -52,8 +52,9 @@ class Request(NamedTuple):
         return bool(self.for_nox or self.for_pytest)
 
 
-# A guest under User-Mode Linux waits for about a third of its time, so three fill two cores.
-_MOST_AT_ONCE = 3
+# A guest under User-Mode Linux waits for more than half of its time, so five fill two cores. Each
+# needs about 1.2 GB of memory with its control plane.
+_MOST_AT_ONCE = 5
 # The end of an argument for nox or pytest -> the key of `needs.EXTRAS` for it.
 _EXTRAS = {"arm64": "arm64", "package": "arm64"}
 
@@ -103,7 +104,7 @@ def stages(request: Request, *, uml: bool = False, cores: int = 2) -> list[Stage
             side_by_side |= jobs
         else:
             alone.append(Stage(jobs))
-    planned = [Stage(side_by_side, min(cores + 1, _MOST_AT_ONCE))] if side_by_side else []
+    planned = [Stage(side_by_side, min(2 * cores + 1, _MOST_AT_ONCE))] if side_by_side else []
     if len(side_by_side) > 1 and uml and request.prefers_uml:
         # Otherwise one shard would compile Kubernetes on all cores beside the guest of another.
         planned.insert(0, Stage({"builds": ["-s", "builds-testing"]}))

@@ -49,9 +49,8 @@ spec:
   validationActions: [Deny]
 ---
 # Refuses to uninstall from a node by removing its label, while a pod there has a controller. The relay would wait for
-# that pod, but a kubelet that starts without the label kills the relay (predicateAdmitHandler.Admit in
-# pkg/kubelet/lifecycle/predicate.go). The pod keeps its device numbers, and the kernel gives them to the next input
-# devices, such as the node's keyboard.
+# that pod, but not if an older release has prepared the pod's claim. The pod then keeps its device numbers, and the
+# kernel gives them to the next input devices, such as the node's keyboard.
 #
 # Do not rename this policy. No tool prunes it, so a cluster would keep the rules that it has under this name.
 apiVersion: admissionregistration.k8s.io/v1

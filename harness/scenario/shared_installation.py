@@ -27,8 +27,9 @@ _CLUSTER_KINDS = (
 _PRODUCT_KINDS = ("daemonsets", "configmaps", "secrets", "pods")
 # Kubernetes creates this ConfigMap in each namespace, a moment after the namespace.
 _AUTHORITY = "kube-root-ca.crt"
-# The kubelet needs up to a minute to remove the files of a deleted ConfigMap from the pods.
-_SETTINGS = "pods/*/volumes/kubernetes.io~configmap/settings/[!.]*"
+# The operator's pod keeps a copy of the settings with which it has started, even if their ConfigMap
+# is deleted.
+_SETTINGS = "pods/*/volumes/kubernetes.io~empty-dir/bonds/settings/user/*"
 _KUBELET = Path("/var/lib/kubelet")
 
 

@@ -65,6 +65,7 @@ async def test_a_harmful_line_is_left_out_and_shown_and_the_other_one_reaches_th
 async def test_a_range_for_all_devices_is_a_ceiling(stage, the_remote, product, configure):
     """This is why the gamepads' range is not the default of bluetoothd."""
     await configure("[LE]\nMinConnectionInterval=7\nMaxConnectionInterval=9")
+    await product.replace_pod(OPERATOR)
     await the_remote.wait_for_adapter()
     assert in_kernel("conn_min_interval") + in_kernel("conn_max_interval") == ["7", "9"]
     await stage.connected(the_remote)

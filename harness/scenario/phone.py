@@ -5,6 +5,7 @@ The guest has no Playwright, so this speaks the Chrome DevTools Protocol itself.
 
 from __future__ import annotations
 
+import asyncio
 import base64
 import itertools
 import json
@@ -23,6 +24,7 @@ from harness.scenario.waiting import until
 _PORT = 9222
 _WIDTH = 390
 _SECONDS = 240.0
+_ANSWER_SECONDS = 30.0
 # A finger needs so many seconds to reach a button. The page ignores a tap on one that just moved.
 _AIMING = 1.5
 # Returns the middle of the first link or button whose label or text begins with some words.
@@ -62,7 +64,8 @@ class Phone:
         assert width <= _WIDTH, f"the page is {width} pixels wide"
         picture = await self.call("Page.captureScreenshot")
         name = f"phone-{next(self._numbers):04}.png"
-        (self._logs / name).write_bytes(base64.b64decode(picture["data"]))
+        if picture:
+            (self._logs / name).write_bytes(base64.b64decode(picture["data"]))
         return text
 
     async def tap(self, words: str) -> None:
@@ -81,11 +84,19 @@ class Phone:
         await self.call("Input.dispatchTouchEvent", type="touchEnd", touchPoints=[])
 
     async def call(self, method: str, **parameters: object) -> Any:
-        """Send a command of the protocol, and return its result; empty after an error."""
+        """Send a command of the protocol, and return its result.
+
+        The result is empty after an error, or if the browser does not answer in time.
+        """
         number = next(self._numbers)
         await self._socket.send_json({"id": number, "method": method, "params": parameters})
-        while (message := await self._socket.receive_json()).get("id") != number:
-            pass
+        try:
+            async with asyncio.timeout(_ANSWER_SECONDS):
+                while (message := await self._socket.receive_json()).get("id") != number:
+                    pass
+        except TimeoutError:
+            print(f"The browser has not answered {method}.")
+            return {}
         return message.get("result", {})
 
     async def _evaluate(self, expression: str) -> Any:

@@ -26,10 +26,13 @@ XBOX_ONE = _gamepad(_XBOX_NAME, (0x045E, 0x02FD, 0x0903), (158, 172, *range(304,
 X_INPUT = _gamepad(
     "8BitDo SN30 Pro+", (0x045E, 0x02E0, 0x0903), (139, *range(304, 314)), *_SONY[:2], (65535, 1023)
 )
-COMMON = (DUALSENSE, DUALSHOCK, XBOX, XBOX_ONE, X_INPUT)
+SWITCH = replace(
+    _gamepad("Pro Controller", (0x057E, 0x2009, 0x8001), (309, *_SONY_KEYS), _SONY[0], (), (0, 0)),
+    absinfo=dict.fromkeys(_SONY[0], AbsInfo(0, -32767, 32767)) | HAT,
+)
+COMMON = (DUALSENSE, DUALSHOCK, XBOX, XBOX_ONE, X_INPUT, SWITCH)
 
 M30 = replace(X_INPUT, name="8BitDo M30 gamepad")
-SWITCH = _gamepad("Pro", (0x057E, 0x2009, 0x8001), (309, *_SONY_KEYS), (0, 1, 3, 4), (), (4095, 0))
 # Known ids under other drivers: hid-generic numbers the buttons without gaps, and xpadneo uses the
 # codes of the USB driver xpad.
 GENERIC_DUALSENSE = _gamepad(DUALSENSE.name, (0x054C, 0x0CE6, 0x0100), range(304, 319), *_SONY)

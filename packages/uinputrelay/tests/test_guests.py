@@ -11,7 +11,7 @@ from uinputrelay._engine.plan import NodeTarget, plan
 from uinputrelay._inputs.ownership import select_by_address
 from uinputrelay._model import MirrorId
 
-from .gamepads import DUALSENSE, SWITCH, XBOX
+from .gamepads import DUALSENSE, M30, XBOX
 from .pipes import raw
 from .test_players import AT_REST, EAST, SOUTH, SYN, TAP, Mirror, Relay
 
@@ -121,7 +121,7 @@ def test_guests_keep_their_players_and_keep_waiting_after_a_kill(relay):
 
 NOT_LENT = {
     "it can type": ({"G": WITH_LETTERS}, ""),
-    "it is another model": ({"G": SWITCH, "H": SWITCH}, ""),
+    "it is another model": ({"G": M30, "H": M30}, ""),
     "another program has its mirror": ({}, "G"),
 }
 

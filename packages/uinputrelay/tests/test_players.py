@@ -16,7 +16,7 @@ from uinputrelay._kernel.restpositions import rest_positions
 from uinputrelay._kernel.state import State
 from uinputrelay._model import MirrorId
 
-from .gamepads import DUALSENSE, M30, SWITCH
+from .gamepads import DUALSENSE, M30
 from .pipes import MirrorPipe, NodePipe, raw
 
 SYN = (0, 0, 0)
@@ -25,7 +25,7 @@ TAP = [(1, SOUTH, 1), SYN, (1, SOUTH, 0), SYN]
 DRIFT = [(3, 0, 150), SYN]
 PUSH = [(3, 0, 255), SYN]
 AT_REST = State(axes=rest_positions(DUALSENSE))
-MODELS = {"A": DUALSENSE, "B": DUALSENSE, "C": DUALSENSE, "S": SWITCH}
+MODELS = {"A": DUALSENSE, "B": DUALSENSE, "C": DUALSENSE, "S": M30}
 
 
 def after(state, events):

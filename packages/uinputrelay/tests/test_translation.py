@@ -4,10 +4,11 @@ from dataclasses import replace
 from itertools import permutations
 
 import pytest
-from uinputrelay import AbsInfo, can_exchange, has_common_layout
+from uinputrelay import AbsInfo, can_exchange, has_analog_triggers, has_common_layout
 from uinputrelay._forwarding.translation import translation
 from uinputrelay._kernel.ioctls import decode
 from uinputrelay._kernel.state import State
+from uinputrelay._mirrors.layouts import layout_of
 
 from . import gamepads
 from .gamepads import COMMON, DUALSENSE, DUALSHOCK, M30, SWITCH, X_INPUT, XBOX, XBOX_ONE
@@ -25,7 +26,9 @@ PAIRS = {
     "two makers": (DUALSENSE, XBOX, True),
     "two of an unknown model": (CLONE, CLONE, True),
     "two Switch Pro": (SWITCH, SWITCH, True),
-    "a Switch Pro": (SWITCH, DUALSENSE, False),
+    "a Switch Pro": (SWITCH, DUALSENSE, True),
+    "a Switch Pro under hid-generic": (replace(SWITCH, types=XBOX.types), DUALSENSE, False),
+    "a clone of it with another name": (replace(SWITCH, name="Lic Pro Controller"), SWITCH, False),
     "known codes with unknown ids": (CLONE, DUALSENSE, False),
     "equal codes with other ids": (CLONE, replace(CLONE, product=1), False),
     "known ids under hid-generic": (gamepads.GENERIC_DUALSENSE, DUALSENSE, False),
@@ -60,11 +63,16 @@ def test_only_known_or_equal_gamepads_are_exchanged(one, other, expected):
         *named(XBOX, "Xbox Wireless Controller 4416226D773F", "bluez-hog-device"),
         *named(X_INPUT, "Xbox Wireless Controller", "GuliKit Controller XW"),
         *named(X_INPUT, "8Bitdo SF30 Pro", "8Bitdo SN30 Pro", "8BitDo Pro 2"),
+        *named(SWITCH, "Nintendo Switch Pro Controller", "Nintendo Co., Ltd. Pro Controller"),
     ],
     ids=lambda gamepad: gamepad.name,
 )
 def test_a_translated_model_is_recognised_by_each_of_its_names(gamepad):
     assert has_common_layout(gamepad)
+
+
+def test_the_switch_pro_is_the_only_common_model_without_analog_triggers():
+    assert [pad for pad in (*COMMON, M30) if not has_analog_triggers(pad)] == [SWITCH, M30]
 
 
 @pytest.mark.parametrize("pair", [(XBOX, XBOX), (SWITCH, SWITCH), (DUALSENSE, DUALSHOCK)])
@@ -83,6 +91,14 @@ EVENTS = {
     "a light pull": (XBOX, DUALSENSE, (ABS, 10, 200), [(ABS, 2, 50), (KEY, 312, 0)]),
     "a full pull": (XBOX, DUALSENSE, (ABS, 9, 1023), [(ABS, 5, 255), (KEY, 313, 1)]),
     "a trigger's button is not a stick's": (DUALSENSE, X_INPUT, (KEY, 312, 1), []),
+    "Nintendo's Y is Microsoft's X": (SWITCH, XBOX, (KEY, 308, 1), [(KEY, 307, 1)]),
+    "a signed stick at rest": (SWITCH, DUALSENSE, (ABS, 3, 0), [(ABS, 3, 128)]),
+    "to a signed stick at rest": (XBOX, SWITCH, (ABS, 2, 32768), [(ABS, 3, 0)]),
+    "ZL is a full pull": (SWITCH, DUALSENSE, (KEY, 312, 1), [(ABS, 2, 255), (KEY, 312, 1)]),
+    "ZR is released": (SWITCH, XBOX, (KEY, 313, 0), [(ABS, 9, 0)]),
+    "less than half a pull is not ZL": (DUALSENSE, SWITCH, (ABS, 2, 127), [(KEY, 312, 0)]),
+    "half a pull is ZL": (DUALSENSE, SWITCH, (ABS, 2, 128), [(KEY, 312, 1)]),
+    "Capture is lost": (SWITCH, XBOX, (KEY, 309, 1), []),
     "Share is lost": (XBOX, DUALSENSE, (KEY, 167, 1), []),
     "View of the Xbox One S": (XBOX_ONE, X_INPUT, (KEY, 158, 1), [(KEY, 310, 1)]),
     "its second code of Home": (XBOX_ONE, X_INPUT, (KEY, 316, 1), [(KEY, 139, 1)]),
@@ -105,7 +121,15 @@ def test_each_model_can_feed_each_mirror_and_finds_its_state_there(gamepad, mirr
         assert code in mirror.codes(kind)
         shown = State(keys=frozenset({code})) if kind == KEY else State(axes={code: value})
         own = between.state_of_gamepad(shown)
-        if rule.source.kind == ABS == kind:
-            assert own.axes == {rule.source.code: rule.source.high}
-        elif rule.source.kind == KEY:
+        moved = {code: value for code, value in own.axes.items() if value}
+        if kind == KEY and code in layout_of(mirror).trigger_buttons and mirror is not SWITCH:
+            assert (own.keys, moved) == (set(), {}), "the trigger's axis has its state"
+        elif rule.source.kind == ABS:
+            assert moved == {rule.source.code: rule.source.high}
+        else:
             assert len(own.keys) == 1
+
+
+def test_a_released_button_of_the_mirror_is_a_trigger_at_rest():
+    """Otherwise a trigger that is held while the gamepad changes its player would be lost."""
+    assert translation(XBOX, SWITCH).state_of_gamepad(State()) == State(axes={10: 0, 9: 0})

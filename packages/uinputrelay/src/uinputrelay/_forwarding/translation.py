@@ -51,7 +51,9 @@ class Translation:
 
     def state_of_gamepad(self, mirror: State) -> State:
         """Return the state of the gamepad that corresponds to a state of the mirror."""
-        keys = ((codes.EV_KEY, code, 1) for code in mirror.keys)
+        # A released button counts too, because it can be the position of the gamepad's trigger.
+        buttons = (code for kind, code in self._backwards if kind == codes.EV_KEY)
+        keys = ((codes.EV_KEY, code, int(code in mirror.keys)) for code in buttons)
         axes = ((codes.EV_ABS, code, value) for code, value in mirror.axes.items())
         events = list(_translated((*keys, *axes), self._backwards))
         return State(
@@ -84,11 +86,16 @@ def _axis_rules(rules: Iterable[Rule]) -> Iterator[Rule]:
 def _rules(gamepad: Snapshot, own: Layout, mirror: Snapshot, other: Layout) -> Iterator[Rule]:
     for sources, targets in zip(own.buttons, other.buttons, strict=True):
         yield from (Rule(_button(source), _button(targets[0])) for source in sources)
-    for source, target in zip(own.axes + own.triggers, other.axes + other.triggers, strict=True):
+    for source, target in zip(own.axes, other.axes, strict=True):
         yield Rule(_axis(gamepad, source), _axis(mirror, target))
+    # A trigger that is only a button pulls the mirror's trigger all the way.
+    triggers = [_axis(gamepad, code) for code in own.triggers]
+    triggers = triggers or [_button(code) for code in own.trigger_buttons]
+    for trigger, target in zip(triggers, other.triggers, strict=False):
+        yield Rule(trigger, _axis(mirror, target))
     # A trigger presses its button from half of its way on.
-    for source, target in zip(own.triggers, other.trigger_buttons, strict=False):
-        yield Rule(_axis(gamepad, source), _button(target))
+    for trigger, target in zip(triggers, other.trigger_buttons, strict=False):
+        yield Rule(trigger, _button(target))
 
 
 def _button(code: int) -> Control:

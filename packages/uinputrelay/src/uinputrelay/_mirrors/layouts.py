@@ -2,16 +2,16 @@
 
 A wrong button is worse than a wrong player number. So a layout counts only if the gamepad has known
 ids, a known name, and exactly the expected buttons and axes. The same ids come with other codes
-under another driver, such as hid-generic or xpadneo. The Switch Pro is left out, since its triggers
-are buttons.
+under another driver, such as hid-generic or xpadneo.
 
 The name counts because other makers borrow ids together with the descriptor. An 8BitDo M30 looks
 like an Xbox One S in everything else, but its button C sends the right trigger
 (retroarch-joypad-autoconfig, udev/8BitDo_M30_BT_X.cfg). The 8BitDo NES30, NES30 Arcade and Lite
 have these ids too (the gamepad list of Knulli), and SDL's database cannot tell any of them apart.
 
-The codes are those of drivers/hid/hid-playstation.c, and those that hid-input.c derives from the
-descriptors of Microsoft's gamepads. SDL's database of gamepads gives them the same meanings.
+The codes are those of drivers/hid/hid-playstation.c and hid-nintendo.c, and those that hid-input.c
+derives from the descriptors of Microsoft's gamepads. SDL's database of gamepads gives them the same
+meanings. A button is known by its place and not by its label, so Nintendo's B is Microsoft's A.
 """
 
 from __future__ import annotations
@@ -32,9 +32,9 @@ class Layout:
     * ``buttons``: bottom, right, left, top; left and right shoulder; select, start, home; left and
       right stick. A button can have several codes, of which the first is the usual one.
     * ``axes``: x and y of the left stick, of the right stick and of the d-pad.
-    * ``triggers``: the axes of the left and the right trigger.
-    * ``trigger_buttons``: the buttons that the triggers press too, if there are any.
-    * ``unused``: codes that the model declares, and never sends.
+    * ``triggers``: the axes of the left and the right trigger, unless these are only buttons.
+    * ``trigger_buttons``: the buttons that the triggers press, if there are any.
+    * ``unused``: codes that the model declares, and that no other model gets.
     """
 
     buttons: tuple[tuple[int, ...], ...]
@@ -63,6 +63,8 @@ _SONY = Layout(
     triggers=(codes.ABS_Z, codes.ABS_RZ),
     trigger_buttons=(codes.BTN_TL2, codes.BTN_TR2),
 )
+# BTN_Z is the button Capture.
+_NINTENDO = replace(_SONY, triggers=(), unused=(codes.BTN_Z,))
 # The left button is X, and the kernel's BTN_X is another name of BTN_NORTH.
 _XBOX_FACE = _each(codes.BTN_SOUTH, codes.BTN_EAST, codes.BTN_NORTH, codes.BTN_WEST)
 _XBOX = Layout(
@@ -90,6 +92,9 @@ _SONY_NAMES = (
     r"(sony (computer|interactive) entertainment )?"
     r"(dualshock 4 |dualsense |dualsense edge )?wireless controller"
 )
+# Older versions of hid-nintendo replace the name, and over USB it begins with the maker. An 8BitDo
+# gamepad in Switch mode has the name and the ids of the original.
+_NINTENDO_NAMES = r"(nintendo (switch|co\., ?ltd\.) )?pro controller"
 # A GameSir Nova 2 Lite has this name too (xpadneo issue 594).
 _XBOX_NAMES = r"xbox (elite )?wireless controller"
 # bluetoothd can use a shortened name or its own for an LE device (see ``_inputs/matching.py``).
@@ -102,6 +107,7 @@ _LAYOUTS: Mapping[tuple[int, int], tuple[Layout, str]] = {
     (0x054C, 0x09CC): (_SONY, _SONY_NAMES),  # DualShock 4, second version
     (0x054C, 0x0CE6): (_SONY, _SONY_NAMES),  # DualSense
     (0x054C, 0x0DF2): (_SONY, _SONY_NAMES),  # DualSense Edge
+    (0x057E, 0x2009): (_NINTENDO, _NINTENDO_NAMES),  # Switch Pro
     (0x045E, 0x0B13): (_XBOX, _XBOX_LE_NAMES),  # Xbox Series X|S
     (0x045E, 0x0B20): (_XBOX, _XBOX_LE_NAMES),  # Xbox One S, firmware 5
     (0x045E, 0x0B22): (_XBOX, _XBOX_LE_NAMES),  # Xbox Elite Series 2, firmware 5
@@ -139,6 +145,12 @@ def _model_name(gamepad: Snapshot) -> str:
 def has_common_layout(gamepad: Snapshot) -> bool:
     """Return whether the relay can translate between this gamepad and other common models."""
     return layout_of(gamepad) is not None
+
+
+def has_analog_triggers(gamepad: Snapshot) -> bool:
+    """Return whether a gamepad has a common layout in which the triggers are axes."""
+    layout = layout_of(gamepad)
+    return layout is not None and bool(layout.triggers)
 
 
 def model_of(gamepad: Snapshot) -> Hashable:

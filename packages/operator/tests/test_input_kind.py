@@ -5,8 +5,7 @@ from dataclasses import replace
 import pytest
 from bluetooth_operator.claims.parameters import Parameters
 from bluetooth_operator.plan.claims.resource_slice import devices
-from bluetooth_operator.plan.controllers.controller import controllers
-from bluetooth_operator.plan.controllers.switching_off import idle_timeout
+from bluetooth_operator.plan.controllers.descriptions import is_gamepad
 from bluezclient import classify
 from uinputrelay import AbsInfo, Snapshot
 
@@ -147,10 +146,19 @@ def test_the_owner_overrules_the_kind_and_only_a_gamepad_gains_the_class_joystic
     assert (attributes["inputKind"], "joystick" in attributes) == (kind, is_joystick)
 
 
-def test_a_gamepad_that_announces_a_keyboard_gets_no_default_idle_timeout(build):
-    timeouts = []
-    for class_of_device in (SAYS_GAMEPAD, SAYS_KEYBOARD):
-        world = world_with(build, [IPEGA], class_of_device)
-        world = replace(world, settings=replace(world.settings, gamepad_idle_timeout=600))
-        timeouts += [idle_timeout(world, controller) for controller in controllers(world)]
-    assert timeouts == [600, 0]
+@pytest.mark.parametrize(
+    ("nodes", "class_of_device", "facts", "expected"),
+    [
+        ([IPEGA], SAYS_KEYBOARD, {}, True),
+        ([KEYS], SAYS_GAMEPAD, {}, False),
+        ([KEYS, STRAY_AXES], SAYS_NOTHING, {}, False),
+        ([], SAYS_GAMEPAD, {}, True),
+        ([], SAYS_NOTHING, {"modalias": "usb:v057Ep2009d0001"}, True),
+        ([], SAYS_NOTHING, {}, False),
+    ],
+)
+def test_the_announcement_makes_a_gamepad_only_until_the_kind_is_known(
+    build, nodes, class_of_device, facts, expected
+):
+    world = world_with(build, nodes, class_of_device, **facts)
+    assert is_gamepad(world, build.pad_address) == expected

@@ -59,10 +59,10 @@ DEVICES = {
 
 def world_of(build, device=(), **changes):
     pad = build.pad(**{**LE, "appearance": REMOTE, **dict(device)})
-    relay, cluster = (
-        build.observed(build.mirror(REMOTE_NODE)),
-        build.cluster(bonds=[build.stored()]),
+    relay = build.observed(
+        build.mirror(build.pad_node if pad.appearance == GAMEPAD else REMOTE_NODE)
     )
+    cluster = build.cluster(bonds=[build.stored()])
     world = build.world(device=pad, relay=relay, cluster=cluster)
     return replace(world, **{"bond_files": {}, **changes})
 

@@ -9,7 +9,8 @@ from bluezclient import Address, State
 from bluezclient.kernel import KernelRadio
 
 from ..names import KERNEL_LOG
-from ..plan.controllers.radio_name import NINTENDO, is_switch_controller
+from ..plan.controllers.descriptions import is_switch_controller
+from ..plan.controllers.radio_name import NINTENDO
 from ..radio_advice import set_up_advice
 from .facts import Facts
 from .finding import (

@@ -13,7 +13,6 @@ from dataclasses import replace
 from bluezclient import Link, readable
 
 from .. import names
-from ..claims.input_kind import GAMEPAD
 from ..kinds.bond_secret import secret_name
 from ..kinds.conditions import Condition, condition, rfc3339, settle
 from ..kinds.peripheral import MAX_PODS, Peripheral, PeripheralStatus
@@ -42,7 +41,7 @@ from .controllers.battery import battery, last_battery, recorded_battery
 from .controllers.blocking import awaits_restart
 from .controllers.connected_condition import connected_condition
 from .controllers.controller import Controller, controllers, is_reachable, last_connected_at
-from .controllers.descriptions import classes_of, input_kind_of, types_letters
+from .controllers.descriptions import classes_of, input_kind_of, is_gamepad, types_letters
 from .controllers.stability import stability
 from .controllers.unpairing import is_being_unpaired, obstacle_of_unpairing, unpair
 from .events import peripheral_events
@@ -199,8 +198,7 @@ def _base_status(world: World, peripheral: Peripheral, controller: Controller) -
     prepared = world.claims_on(controller.address)
     claims = tuple(sorted(str(claimed.claim) for claimed in prepared))
     paired_at, request = _pairing(world, controller, known)
-    input_kind = input_kind_of(world, controller.address)
-    released = released_at(world, controller.address) if input_kind == GAMEPAD else None
+    released = released_at(world, controller.address)
     return PeripheralStatus(
         address=controller.address.colons,
         device_name=(device.name if device else None) or known.device_name,
@@ -211,11 +209,11 @@ def _base_status(world: World, peripheral: Peripheral, controller: Controller) -
         battery=battery(world, controller),
         last_battery=last_battery(world, controller),
         inputs=classes_of(world, controller),
-        input_kind=input_kind,
+        input_kind=input_kind_of(world, controller.address),
         types_letters=types_letters(world, controller) or None,
         claims=claims,
         pods=_pods(world, peripheral, claims),
-        released_at=rfc3339(released) if released else "",
+        released_at=rfc3339(released) if released and is_gamepad(world, controller.address) else "",
         guest=guest_status(world, peripheral),
         player=player_of(world, controller.address),
         possible_players=tuple(sorted(seats_by_player(world, controller.address))),

@@ -15,18 +15,18 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from bluezclient import Address, classify
+from bluezclient import Address
 from draplugin import ClaimRef
 from uinputrelay import MAX_PERIPHERALS, Snapshot, can_exchange
 
 from ...claims.input_classes import node_classes
-from ...claims.input_kind import ANNOUNCED_GAMEPADS, GAMEPAD
+from ...claims.input_kind import GAMEPAD
 from ...claims.parameters import Lights, Parameters
 from ...claims.prepared import PreparedController
 from ...kinds.reasons import Reason
 from ...world import World, derived
 from ..controllers.controller import Controller, controllers
-from ..controllers.descriptions import description_of, input_kind_of
+from ..controllers.descriptions import is_gamepad
 from ..controllers.snapshots import snapshots_of
 from .device_limit import relayed_devices
 from .eligibility import most_helpful, why_ineligible
@@ -74,7 +74,7 @@ def verdicts(world: World) -> Mapping[Address, Loan | Refusal]:
     free = [
         controller
         for controller in controllers(world)
-        if _is_gamepad(world, controller) and not is_claimed(world, controller.address)
+        if is_gamepad(world, controller.address) and not is_claimed(world, controller.address)
     ]
     return {controller.address: _verdict(world, controller, len(free)) for controller in free}
 
@@ -87,14 +87,6 @@ def _hosts(world: World) -> Mapping[Request, PreparedController]:
         for claimed in world.prepared
         if claimed.guest_options and _JOYSTICK in (claimed.parameters.inputs or {_JOYSTICK})
     }
-
-
-def _is_gamepad(world: World, controller: Controller) -> bool:
-    """Return whether a device is a gamepad, or announces one while its controls are not known."""
-    if kind := input_kind_of(world, controller.address):
-        return kind == GAMEPAD
-    description = description_of(controller)
-    return classify.kind(description.class_of_device, description.appearance) in ANNOUNCED_GAMEPADS
 
 
 def _verdict(world: World, controller: Controller, free_gamepads: int) -> Loan | Refusal:

@@ -34,8 +34,8 @@ def usb_cable_message(world: World, controller: Controller) -> str:
         " instead. Then press a button."
     )
     snapshots = snapshots_of(world, controller)
-    is_gamepad = any(item.has_gamepad_controls and not item.can_type for item in snapshots)
-    if not is_gamepad or _is_excluded(world, controller):
+    fits_cable = any(item.has_gamepad_controls and not item.can_type for item in snapshots)
+    if not fits_cable or _is_excluded(world, controller):
         return message
     return (
         f"{message} To play over the cable, run: kubectl patch peripheral"

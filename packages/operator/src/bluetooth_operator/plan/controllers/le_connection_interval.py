@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-from bluezclient import Device, classify
+from bluezclient import Device
 from bluezclient.storage import KeyFileError, parse_key_file, parse_number
 
-from ...claims.input_kind import ANNOUNCED_GAMEPADS
 from ...settings.defaults import GAMEPAD, Timing, timing
 from ...world import World
-from .controller import controllers
-from .descriptions import classes_of
+from .descriptions import is_gamepad
 
 # The largest value of a connection parameter.
 _LARGEST = 0xFFFF
@@ -43,12 +41,4 @@ def timing_of(world: World, device: Device, *, was_removed: bool) -> Timing | No
     info = world.files_of(device.key).get("info", b"")
     if b"[ConnectionParameters]" in info:
         return _own_timing(info) if was_removed else None
-    return timing(world.settings, GAMEPAD) if is_gamepad(world, device) else None
-
-
-def is_gamepad(world: World, device: Device) -> bool:
-    """Return whether a device announces itself as a gamepad, or has the input class joystick."""
-    if classify.kind(device.class_of_device, device.appearance) in ANNOUNCED_GAMEPADS:
-        return True
-    own = (controller for controller in controllers(world) if controller.address == device.address)
-    return any("joystick" in classes_of(world, controller) for controller in own)
+    return timing(world.settings, GAMEPAD) if is_gamepad(world, device.address) else None

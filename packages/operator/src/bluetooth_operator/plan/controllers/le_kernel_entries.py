@@ -21,7 +21,8 @@ from ...settings.defaults import Timing, resolves_addresses
 from ...world import World
 from ..keys.host_bonds import host_bonds
 from .controller import controllers
-from .le_connection_interval import is_gamepad, timing_of
+from .descriptions import is_gamepad
+from .le_connection_interval import timing_of
 from .switching_off import is_paused
 from .trust import is_untrusted
 from .unpairing import is_being_unpaired
@@ -113,4 +114,4 @@ def _may_use_private_address(world: World, device: Device) -> bool:
     take air time from their connections.
     """
     info = world.files_of(device.key).get("info", b"")
-    return b"[IdentityResolvingKey]" in info and not is_gamepad(world, device)
+    return b"[IdentityResolvingKey]" in info and not is_gamepad(world, device.address)

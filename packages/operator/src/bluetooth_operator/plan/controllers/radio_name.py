@@ -7,26 +7,15 @@ until the last one is unpaired.
 
 from __future__ import annotations
 
-import re
-
 from bluezclient import Address, Device, classify, readable
 
 from ...claims.input_kind import ANNOUNCED_GAMEPADS
 from ...kinds.pairing_request import PairingRequest
 from ...world import World
 from .controller import controllers
-from .descriptions import description_of
+from .descriptions import description_of, is_switch_controller
 
 NINTENDO = "Nintendo"
-# The IDs are in drivers/hid/hid-ids.h. A device reveals them only once it is connected, so the
-# names count too. A clone copies both.
-_SWITCH_IDS = re.compile("v057Ep200[679]", re.IGNORECASE)
-_SWITCH_NAMES = ("Pro Controller", "Joy-Con (L)", "Joy-Con (R)")
-
-
-def is_switch_controller(name: str | None, modalias: str | None = None) -> bool:
-    """Return whether a device with this name and these IDs needs a radio named "Nintendo"."""
-    return name in _SWITCH_NAMES or bool(_SWITCH_IDS.search(modalias or ""))
 
 
 def may_be_switch_controller(device: Device) -> bool:
@@ -35,8 +24,8 @@ def may_be_switch_controller(device: Device) -> bool:
     Discovery can report a Bluetooth Classic device seconds before its name, so a gamepad without a
     name counts too.
     """
-    is_gamepad = classify.kind(device.class_of_device, None) in ANNOUNCED_GAMEPADS
-    return is_switch_controller(device.name, device.modalias) or (is_gamepad and not device.name)
+    is_announced = classify.kind(device.class_of_device, None) in ANNOUNCED_GAMEPADS
+    return is_switch_controller(device.name, device.modalias) or (is_announced and not device.name)
 
 
 def chosen_name(world: World, radio: Address) -> str:

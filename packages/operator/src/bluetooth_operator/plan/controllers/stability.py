@@ -12,14 +12,11 @@ from __future__ import annotations
 
 import re
 
-from bluezclient import classify
-
-from ...claims.input_kind import ANNOUNCED_GAMEPADS, GAMEPAD
 from ...kinds.conditions import Condition, condition
 from ...kinds.reasons import Reason
 from ...world import World
 from .controller import Controller
-from .descriptions import description_of, input_kind_of
+from .descriptions import is_gamepad
 from .missing_input_node import has_failed_driver, lacks_input_node, lacks_service_records
 from .radio_name import name_hint
 
@@ -80,7 +77,8 @@ def is_flapping(world: World, controller: Controller) -> bool:
 
 def _lasting_fault(world: World, controller: Controller) -> Condition | None:
     """Return the fault that stays in a gamepad's status until it has worked for a minute."""
-    if not _is_gamepad(world, controller) or _has_proven_itself(world, controller):
+    # Remotes make short connections on purpose.
+    if not is_gamepad(world, controller.address) or _has_proven_itself(world, controller):
         return None
     is_on_usb = world.relay_state(controller.address).on_usb
     if has_failed_driver(world, controller.address) and not is_on_usb:
@@ -126,15 +124,6 @@ def _driver_advice(world: World, controller: Controller) -> str:
 def _model_of(controller: Controller) -> str:
     device = controller.device
     return f"{device.modalias} {device.name}" if device is not None else ""
-
-
-def _is_gamepad(world: World, controller: Controller) -> bool:
-    """Return whether a device is a gamepad. Remotes make short connections on purpose."""
-    if kind := input_kind_of(world, controller.address):
-        return kind == GAMEPAD
-    known = description_of(controller)
-    is_announced = classify.kind(known.class_of_device, known.appearance) in ANNOUNCED_GAMEPADS
-    return is_announced or bool(_SWITCH.search(_model_of(controller)))
 
 
 def _has_proven_itself(world: World, controller: Controller) -> bool:

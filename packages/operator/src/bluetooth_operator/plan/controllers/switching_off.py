@@ -9,16 +9,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bluezclient import Reason, classify
+from bluezclient import Reason
 
 from ... import names
-from ...claims.input_kind import ANNOUNCED_GAMEPADS
 from ...kinds.conditions import seconds
 from ...world import SwitchedOff, World
 from ..actions import SwitchOff
 from .controller import Controller, controllers, is_connected, is_on_cable
-from .descriptions import description_of
-from .snapshots import snapshots_of
+from .descriptions import is_gamepad
 
 # For this many seconds after such a disconnection, the node does not connect the device again. Some
 # devices look for their host for a while before they switch off.
@@ -81,19 +79,7 @@ def idle_timeout(world: World, controller: Controller) -> int:
     if peripheral.spec.idle_timeout_seconds is not None:
         return peripheral.spec.idle_timeout_seconds
     default = world.settings.gamepad_idle_timeout
-    return default if default and _is_gamepad(world, controller) else 0
-
-
-def _is_gamepad(world: World, controller: Controller) -> bool:
-    """Return whether a controller is a gamepad, by the type it announces or else by its controls.
-
-    The input class joystick is not used, because udev also gives it to some keyboards and mice.
-    """
-    description = description_of(controller)
-    kind = classify.kind(description.class_of_device, description.appearance)
-    if kind not in ("", "hid", "peripheral"):
-        return kind in ANNOUNCED_GAMEPADS
-    return any(snapshot.has_gamepad_controls for snapshot in snapshots_of(world, controller))
+    return default if default and is_gamepad(world, controller.address) else 0
 
 
 def is_idle(world: World, controller: Controller) -> bool:

@@ -62,6 +62,11 @@ def wait_for_driver(node: Path) -> None:
     waits for the probe and then fails with EBUSY (device_driver_attach in drivers/base/dd.c).
     """
     device = Path("/sys/class/input", node.name, "device/device").resolve()
+    # A module that is being loaded probes its devices before it has this file (bus_add_driver).
+    wait_until(
+        lambda: (device / "driver/bind").exists() or not (device / "driver").exists(),
+        "the registration of the driver",
+    )
     try:
         (device / "driver/bind").write_text(device.name)
     except OSError as error:

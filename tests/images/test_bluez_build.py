@@ -8,6 +8,8 @@ from datetime import date, timedelta
 
 import pytest
 
+from harness.bluetooth.controllers import layout
+from harness.bluetooth.controllers.models import MODELS
 from harness.signed_archives import PROGRAMS, SOURCE_DAY, archive, signing_keys
 from tools.images import build
 
@@ -167,6 +169,12 @@ def test_a_forged_or_older_snapshot_ends_the_build(run_build, tmp_path, snapshot
 
 def test_the_package_in_the_snapshot_is_a_tested_version():
     assert UPSTREAM in (SCRIPTS / "tested").read_text().splitlines()
+
+
+def test_the_lab_would_notice_a_version_that_cuts_a_report_map_off_after_512_bytes():
+    keyboard = MODELS["keyboard"]
+    assert keyboard.is_le
+    assert len(layout.descriptor(keyboard.reports[:1])) > 512
 
 
 def test_a_missing_patch_is_named_in_the_one_line_that_the_user_sees(built):

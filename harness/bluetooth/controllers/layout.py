@@ -18,6 +18,7 @@ VENDOR = 0xFF00
 
 _INPUT = 0x80
 _OUTPUT = 0x90
+_FEATURE = 0xB0
 _COLLECTION = 0xA0
 _END = b"\xc0"
 _PAGE = 0x04
@@ -131,6 +132,15 @@ def output(number: int, size: int) -> Field:
     """
     common = ((_PAGE, VENDOR), (_USAGE, 1), (_LOW, 0), (_HIGH, 0xFF), (_SIZE, 8))
     return Field(0, items=_items((_ID, number), *common, (_COUNT, size), (_OUTPUT, _VARIABLE)))
+
+
+def feature(number: int, size: int) -> Field:
+    """Return a pseudo-field that declares a vendor's feature report, with a usage for each byte.
+
+    Like `output`, it has to be the last field of an input report.
+    """
+    values = _variables(VENDOR, range(1, size + 1), 8, 0, 0xFF)
+    return Field(0, items=_item(_ID, number) + values + _item(_FEATURE, _VARIABLE))
 
 
 def flags(bits: int, used: Iterable[int]) -> Field:

@@ -15,6 +15,7 @@ from harness.bluetooth.controllers.layout import (
     Report,
     axis,
     buttons,
+    feature,
     flags,
     hat,
     keys,
@@ -45,6 +46,9 @@ KEY_ENTER = 0x28
 _KEYS = (buttons(KEYBOARD, range(0xE0, 0xE8)), padding(8), keys(KEYBOARD, range(KEY_A, 0x66), 8, 6))
 TYPING = Report(1, _KEYS, _KEYBOARD)
 MEDIA = Report(2, (keys(CONSUMER, (_PLAY, _MUTE, _LOUDER, _QUIETER, _HOME, _BACK), 16),), _CONTROLS)
+# The report maps of some real keyboards exceed the 512 bytes that GATT allows for a value (BlueZ
+# issue 2814). In this one, a vendor's settings make up the length.
+LONG_KEYBOARD = (Report(1, (*_KEYS, feature(3, 255)), _KEYBOARD), MEDIA)
 ARROWS = Report(1, (keys(KEYBOARD, (KEY_ENTER, *range(0x4F, 0x53)), 8, 3),), _KEYBOARD)
 
 # -- Xbox and Stadia: the event codes that SDL lists for them in test/testevdev.c

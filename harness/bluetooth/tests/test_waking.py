@@ -168,6 +168,13 @@ async def test_after_a_wake_without_input_bluetoothd_keeps_to_the_other_way(
     assert await wakes(bluetoothctl, pad, 3) == [False, True, True]
 
 
+async def test_a_keyboard_that_connects_without_typing_keeps_its_way(asleep, bluetoothctl):
+    keyboard = await asleep("ipega", asks_for_services=True, rejects_early_encryption=True)
+    await keyboard.wake()
+    await switch_off(bluetoothctl, keyboard)
+    assert await wakes(bluetoothctl, keyboard, 1) == [True]
+
+
 async def test_each_device_has_its_own_way(asleep, bluetoothctl, radio):
     """Only Sony's devices begin with the early encryption."""
     other = await asleep("8bitdo", asks_for_services=True, hangs_up=True)

@@ -32,6 +32,7 @@ VENDORS = layout.Report(2, (layout.axis(layout.VENDOR, 1, 16),))
 # Two models of which the tests replace the descriptor. Both announce themselves as keyboards.
 MODELS = {"classic": "ipega", "le": "tv-remote"}
 KEYBOARD_APPEARANCE = 0x03C1
+GAMEPAD_APPEARANCE = 0x03C4
 # More events than a reader of the input node has room for.
 TEXT = string.ascii_uppercase
 
@@ -103,8 +104,8 @@ class Relay:
         finally:
             os.kill(child, end)
 
-    async def apply(self, address, nodes=(), *, exclusive=True, connected=True):
-        """Return the one node of the device as soon as it is in this state."""
+    async def apply(self, address, nodes=(), *, exclusive=True, connected=True, count=1):
+        """Return the `count` nodes of the device as soon as they are in this state."""
         peripheral = DesiredPeripheral(address, FIRST_RADIO, nodes, exclusive=exclusive)
         desired = DesiredState((peripheral,))
         self._client.apply(desired)
@@ -116,10 +117,9 @@ class Relay:
             return observed.peripherals[0].nodes
 
         def is_reached(found):
-            return found and found[0].path and found[0].connected == connected
+            return [node.connected for node in found if node.path] == [connected] * count
 
-        (node,) = await until("a mirror", observed_nodes, is_reached, logs=self._logs, seconds=60)
-        return node
+        return await until("the mirrors", observed_nodes, is_reached, logs=self._logs, seconds=60)
 
 
 @pytest.fixture
@@ -147,7 +147,11 @@ async def read(logs):
 def paired(logs, bluetoothctl):
     @asynccontextmanager
     async def pair(transport, reports=(TYPING, VENDORS), appearance=KEYBOARD_APPEARANCE):
-        settings = {"descriptor": layout.descriptor(reports).hex(), "appearance": appearance}
+        settings = {
+            "descriptor": layout.descriptor(reports).hex(),
+            "at_rest": [report.at_rest().hex() for report in reports],
+            "appearance": appearance,
+        }
         async with Modelled(logs, MODELS[transport], **settings) as device:
             await device.advertise()
             await bluetoothctl.pair(device.advertised_address)
@@ -200,11 +204,15 @@ async def send(device, reports, logs):
             await round_trip(2 + start)
 
 
-async def mirror_of_sleeping(relay, device, *, exclusive=True):
-    """Let the relay forward all events of a device, let the device sleep, and return its mirror."""
-    nodes = (DesiredNode((await relay.apply(device.address)).snapshot, None),)
+async def mirror_of_sleeping(relay, device, *, exclusive=True, count=1):
+    """Let the relay forward all events of a device that sleeps, and return the mirror for keys."""
+    awake = await relay.apply(device.address, count=count)
+    nodes = tuple(DesiredNode(node.snapshot, None) for node in awake)
     await device.sleep()
-    return (await relay.apply(device.address, nodes, exclusive=exclusive, connected=False)).path
+    asleep = await relay.apply(
+        device.address, nodes, exclusive=exclusive, connected=False, count=count
+    )
+    return next(node.path for node in asleep if node.snapshot.can_type)
 
 
 async def wake(device):
@@ -249,7 +257,7 @@ async def test_a_new_keyboard_does_not_type_on_the_node_before_the_relay_knows_i
     async with paired(transport) as keyboard:
         host = read(await input_node(keyboard))
         await send(keyboard, reports_of(TEXT), logs)
-        node = await relay.apply(keyboard.address)
+        (node,) = await relay.apply(keyboard.address)
         mirror = read(node.path)
         await relay.apply(keyboard.address, (DesiredNode(node.snapshot, None),))
         await keyboard.send(*reports_of("A"))
@@ -299,18 +307,22 @@ async def test_the_first_keys_reach_the_node_and_the_mirror_without_a_grab(
 
 
 @pytest.mark.parametrize(
-    ("transport", "reports", "appearance"),
-    [("classic", (TYPING, VENDORS, IPEGA[0]), 0), ("le", (TYPING, VENDORS), 0x03C4)],
-    ids=["by its descriptor", "by its appearance"],
+    "appearance", [KEYBOARD_APPEARANCE, GAMEPAD_APPEARANCE], ids=["keyboard", "gamepad"]
 )
-async def test_the_keys_of_a_gamepad_are_not_held(
-    relay, paired, read, logs, transport, reports, appearance
+async def test_of_a_keyboard_with_a_gamepad_only_the_keys_are_held(
+    relay, paired, read, logs, appearance
 ):
-    with relay.stopped():
-        async with paired(transport, reports, appearance) as gamepad:
-            host = read(await input_node(gamepad))
-            await send(gamepad, reports_of("A"), logs)
-            assert host.keys() == events_of("A")
+    gamepad = IPEGA[0]
+    async with paired("le", (TYPING, VENDORS, gamepad), appearance) as device:
+        mirror = read(await mirror_of_sleeping(relay, device, count=2))
+        with relay.stopped():
+            await wake(device)
+            await input_node(device)
+            readers = [read(node.path) for node in inputs.of(device.address)]
+            await send(device, [*reports_of(TEXT), gamepad.having(0, 1), gamepad.at_rest()], logs)
+        await mirror.expect(TEXT)
+        on_the_host = sorted(reader.keys() for reader in readers)
+        assert on_the_host == [[], [(ecodes.BTN_SOUTH, 1), (ecodes.BTN_SOUTH, 0)]]
 
 
 async def test_without_a_relay_nothing_is_held(paired, read, logs):

@@ -508,6 +508,7 @@ class Modelled(Controller):
     - `short_name`: a shortened name that an LE device advertises in place of its name.
     - `appearance`: replaces the appearance of an LE device.
     - `descriptor`: replaces the report descriptor, in hex.
+    - `at_rest`: the input reports of an LE device with such a descriptor, each in hex.
     - `directed`: an LE device advertises only to its host when it wakes, and only for 1.28 seconds.
     - `asks`: a model with `pairs_without_question` asks for the comparison of a number after all.
     - `stream_seconds`: the time between the reports of a gamepad that repeats its state.

@@ -138,7 +138,8 @@ class LeModelPeer(LeHidPeer):
         return own or layout.descriptor(self.model.reports)
 
     def at_rest(self) -> list[bytes]:
-        return [report.at_rest() for report in self.model.reports]
+        own = [bytes.fromhex(report) for report in self.settings.get("at_rest", ())]
+        return own or [report.at_rest() for report in self.model.reports]
 
     async def send(self, reports: list[str]) -> None:
         for report in reports:

@@ -19,6 +19,7 @@ from draplugin.api import read
 from uinputrelay import Observed, PeripheralState
 
 from .conftest import mirror
+from .test_player_groups import DUALSENSE, SWITCH_PRO
 from .test_players import DRIVER, HIGH, LOW, REF, home
 from .wiring import controller_handler
 
@@ -270,3 +271,12 @@ async def test_a_pod_gets_a_guest_only_after_the_relay_has_ended_the_loan(node, 
     else:
         with pytest.raises(Refused, match="was a guest"):
             await preparing
+
+
+async def test_a_vacant_player_has_analog_triggers_even_if_a_switch_pro_is_player_1(node):
+    for address, model in ((HIGH, SWITCH_PRO), (LOW, DUALSENSE)):
+        node.mirrors[address.colons] = replace(
+            node.mirrors[address.colons], snapshot=model.snapshot
+        )
+    await node.prepare(claim(ROOM, HIGH, LOW))
+    assert [player.model for player in node.world.vacant] == [LOW]

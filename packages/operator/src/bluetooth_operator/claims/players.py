@@ -7,12 +7,12 @@ within its request. A claim with admin access gets no rumble and no lights.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import replace
 
 from draplugin import Allocation, Claim
 from draplugin.parameters import parameters_for
-from uinputrelay import PLAYERS
+from uinputrelay import PLAYERS, Snapshot, has_analog_triggers, has_common_layout
 
 from ..names import MEDIA_SUFFIX
 from .parameters import JS0, PAIRED, SWITCHED_ON, Lights, Parameters
@@ -36,6 +36,18 @@ def in_order(claim: Claim, ranking: Callable[[str | None], Sequence[str]]) -> Cl
         return request, ranked.index(allocation.device)
 
     return replace(claim, allocations=tuple(sorted(claim.allocations, key=key)))
+
+
+def layout_rank(snapshots: Iterable[Snapshot]) -> int:
+    """Return a sort key that puts those gamepads first whose mirrors suit other models best.
+
+    Any common model can feed a mirror with a common layout, but on that of a Switch Pro it loses
+    its analog triggers. `snapshots` are those of the input nodes of one gamepad.
+    """
+    common = list(filter(has_common_layout, snapshots))
+    if not common:
+        return 2
+    return 0 if any(map(has_analog_triggers, common)) else 1
 
 
 def players(claim: Claim, gamepads: Collection[str]) -> list[Allocation]:

@@ -14,11 +14,12 @@ from dataclasses import replace
 
 from bluezclient import Address
 from draplugin import Claim
-from uinputrelay import PLAYERS, Snapshot, has_common_layout
+from uinputrelay import PLAYERS, Snapshot
 
 from .. import names
 from .guests import alternatives_of, named_requests
 from .parameters import JS0, NAMES
+from .players import layout_rank
 from .prepared import PreparedController
 
 # Each vacant player occupies device numbers of the node, so a tenant cannot ask for any number.
@@ -40,8 +41,7 @@ def with_vacant_players(
         ]
         if not hosts:
             continue
-        # Most gamepads can feed a mirror with the common layout.
-        model = max(hosts, key=lambda host: has_common_layout(gamepads[host.address]))
+        model = min(hosts, key=lambda host: layout_rank([gamepads[host.address]]))
         with_room = replace(model, vacant=tuple(_vacant(claim, request, model, records)))
         records = [with_room if record is model else record for record in records]
     return records

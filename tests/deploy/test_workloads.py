@@ -268,6 +268,25 @@ def test_beside_a_gpu_the_printed_patch_works_with_kustomize_and_use_says_what_a
     assert "takes the controllers away" in home.plugin("use", "game", "--dry-run")
 
 
+def test_printed_claims_and_the_samples_are_unchanged_when_they_are_applied_again(home):
+    """Argo CD compares a manifest with its stored object in the same way as `kubectl apply`."""
+    home.apply(workload())
+    home.publish(on="hand remote")
+    written = [sample(path.relative_to(SAMPLES)) for path in SAMPLES.glob("*/claim*.yaml")]
+    manifests = [
+        home.plugin("use", "game", "--preset=kiosk", "--players=2", "--container=main", "-o=yaml"),
+        home.plugin("claim", "--preset=reader"),
+        home.plugin("claim", "--players=1", "--template"),
+        block("README.md", "Or write a claim", "yaml"),
+        *map(json.dumps, written),
+    ]
+    text = "\n---\n".join(manifests)
+    home.kubectl("apply", "-f=-", stdin=text)
+    results = home.kubectl("apply", "-f=-", stdin=text).splitlines()
+    assert len(results) >= len(manifests) > 4
+    assert [line for line in results if not line.endswith(" unchanged")] == []
+
+
 def test_use_changes_nothing_until_the_user_has_chosen_between_a_game_and_its_vpn(home):
     vpn = {"name": "vpn", "image": "x", "securityContext": {"privileged": True}}
     home.apply(workload("arcade", containers=[vpn, {"name": "retroarch", "image": "x"}]))

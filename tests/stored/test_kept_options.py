@@ -145,9 +145,30 @@ def test_a_refusal_because_of_a_kept_setting_names_the_way_out():
 def test_yaml_keeps_nothing_and_names_the_difference_on_stderr(settings, capsys):
     _, said = use(after(f"{FIRST} {settings}"), "--preset kiosk --players 3 -o yaml")
     printed = capsys.readouterr().out
-    assert yaml.safe_load(printed)["spec"] == fresh("--preset kiosk --players 3")
+    use([WORKLOAD], "--preset kiosk --players 3 --container program -o yaml")
+    assert yaml.safe_load(printed)["spec"] == yaml.safe_load(capsys.readouterr().out)["spec"]
     assert "fixed-order" not in printed
     assert f"lacks the options that the workload has now: {settings}." in said
+
+
+@pytest.mark.parametrize("preset", ["kiosk", "reader"])
+def test_a_printed_template_names_no_namespace_and_a_later_use_keeps_it(preset, capsys):
+    words = f"--preset {preset} --container program"
+    workload, applied, *rights = after(words)
+    use([WORKLOAD], f"{words} -o yaml")
+    printed = yaml.safe_load(capsys.readouterr().out)
+    assert ["reservedFor" in str(item) for item in (applied, printed)] == [True, False]
+    (entry,) = workload["spec"]["template"]["spec"]["resourceClaims"]
+    entry["resourceClaimTemplateName"] = printed["metadata"]["name"]
+    committed = [workload, printed, *rights]
+    assert use(copy.deepcopy(committed), words)[0] == committed
+
+
+@pytest.mark.parametrize("stored", ["0.7.0"], indirect=True)
+def test_the_stated_defaults_do_not_rename_a_template(stored):
+    objects = stored.json("use-hidraw")
+    again = run_use(copy.deepcopy(objects), CASES["use-hidraw"].options)
+    assert again[0]["spec"] == objects[0]["spec"]
 
 
 @pytest.mark.parametrize("stored", having("use-hidraw.json"), indirect=True)

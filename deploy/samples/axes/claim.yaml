@@ -9,6 +9,8 @@ spec:
       - name: controller
         exactly:
           deviceClassName: gamepad
+          allocationMode: ExactCount
+          count: 1
           tolerations:
             - key: bluetooth.liken.sh/disconnected
               operator: Exists

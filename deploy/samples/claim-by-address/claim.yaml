@@ -9,6 +9,8 @@ spec:
       - name: controller
         exactly:
           deviceClassName: bluetooth-input
+          allocationMode: ExactCount
+          count: 1
           selectors:
             - cel:
                 # has() is not necessary here, because every device of this class has an address.

@@ -10,6 +10,8 @@ spec:
         - name: remote
           exactly:
             deviceClassName: bluetooth-input
+            allocationMode: ExactCount
+            count: 1
             selectors:
               - cel:
                   # A device lacks the attribute until it has connected once, so it needs a default.

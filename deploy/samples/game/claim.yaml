@@ -13,18 +13,22 @@ spec:
           firstAvailable:
             - name: four
               deviceClassName: game
+              allocationMode: ExactCount
               count: 4
               tolerations: [{key: bluetooth.liken.sh/disconnected, operator: Exists, effect: NoExecute}]
             - name: three
               deviceClassName: game
+              allocationMode: ExactCount
               count: 3
               tolerations: [{key: bluetooth.liken.sh/disconnected, operator: Exists, effect: NoExecute}]
             - name: two
               deviceClassName: game
+              allocationMode: ExactCount
               count: 2
               tolerations: [{key: bluetooth.liken.sh/disconnected, operator: Exists, effect: NoExecute}]
             - name: one
               deviceClassName: game
+              allocationMode: ExactCount
               count: 1
               tolerations: [{key: bluetooth.liken.sh/disconnected, operator: Exists, effect: NoExecute}]
       config:

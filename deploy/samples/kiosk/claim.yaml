@@ -10,6 +10,8 @@ spec:
         - name: remote
           exactly:
             deviceClassName: kiosk
+            allocationMode: ExactCount
+            count: 1
             # The pod also starts and keeps running while the remote is off.
             tolerations:
               - key: bluetooth.liken.sh/disconnected

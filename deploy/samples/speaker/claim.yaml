@@ -10,3 +10,5 @@ spec:
         - name: bus
           exactly:
             deviceClassName: bluetooth-media
+            allocationMode: ExactCount
+            count: 1

@@ -10,6 +10,7 @@ spec:
         - name: gamepads
           exactly:
             deviceClassName: game
+            allocationMode: ExactCount
             count: 2
             # The pod also starts and keeps running while a gamepad is off.
             tolerations:

@@ -6,10 +6,12 @@ from pathlib import Path
 import pytest
 import yaml
 from kubectl_bluetooth import __main__
+from kubectl_bluetooth.model.claims.selection import Selection
+from kubectl_bluetooth.model.claims.template import template
 from kubectl_bluetooth.model.objects import Peripheral
 
 from .conftest import RecordedKubectl
-from .household import template_with
+from .household import GAME, template_with
 from .test_peripherals import PAD, READY
 
 KINDS = {
@@ -73,7 +75,10 @@ def test_the_claim_for_a_device_has_the_parameters_of_use_and_selects_by_address
     ],
 )
 def test_a_preset_gives_the_very_claim_of_use(claim, words, selected):
-    assert devices_in(claim(f"{words} -n games")) == devices_in(template_with(**selected).raw)
+    printed = claim(f"{words} -n games")
+    of_use = template(GAME, Selection(**selected), is_portable=True)
+    assert devices_in(printed) == devices_in(of_use)
+    assert "games" not in str(devices_in(printed))
 
 
 def test_the_preset_reader_gives_all_input_of_a_gamepad(claim):

@@ -256,6 +256,33 @@ def test_doctor_says_who_has_the_keyboard(pads, app, status, pattern):
     assert re.search(pattern, f"{found.text} {found.command}")
 
 
+OF_USE = 'device.attributes["bluetooth.liken.sh"].?reservedFor.orValue("") in ["", "default"]'
+OF_POLICY = 'device.attributes["bluetooth.liken.sh"].?reservedFor.orValue("default") == "default"'
+OWN = 'device.attributes["bluetooth.liken.sh"].?reservedFor.orValue("") != "games"'
+
+
+@pytest.mark.parametrize(
+    ("pads", "has", "selector", "status", "pattern"),
+    [
+        ("keys", "keys", OF_USE, "warning", "names the namespace default.* -o yaml$"),
+        ("keys", "keys", OF_POLICY, "warning", "names the namespace default.* -o yaml$"),
+        ("keys:@games", "keys", OF_USE, "problem", f"next pod.*`{re.escape(OF_USE)}` excludes"),
+        ("keys:@games", "", OF_USE, "problem", f"Pending.*`{re.escape(OF_USE)}` excludes"),
+        ("keys:@games", "", OWN, "problem", f"Pending.*`{re.escape(OWN)}` excludes"),
+    ],
+)
+def test_doctor_names_a_selector_for_another_namespace(pads, has, selector, status, pattern):
+    exactly = {
+        "deviceClassName": "bluetooth-input",
+        "selectors": [{"cel": {"expression": selector}}],
+    }
+    moved = App("kiosk", has=has, claim={"requests": [{"name": "remote", "exactly": exactly}]})
+    found = workloads.findings(household(pads, game=moved))[0]
+    assert found.status == status
+    assert re.search(pattern, f"{found.text} {found.command}")
+    assert "patch peripheral" not in found.command
+
+
 def test_each_command_says_that_a_keyboard_belongs_to_the_node(capsys):
     known = household("keys:shared").paired(KEYS)
     assert listing.rows([known])[0].used_by == "the node"

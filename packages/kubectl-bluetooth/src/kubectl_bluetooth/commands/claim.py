@@ -43,7 +43,7 @@ def print_claim(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     terminal.wait()
     if selection.preset or selection.players:
         selection, controllers = named_controllers(kubectl, selection)
-        devices = devices_for(selection, controllers, namespace=kubectl.namespace)
+        devices = devices_for(selection, controllers)
         name = devices["requests"][0]["name"]
     else:
         devices, name = _for_device(kubectl, terminal, selection)

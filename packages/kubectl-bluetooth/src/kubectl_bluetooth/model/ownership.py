@@ -3,13 +3,14 @@
 A device that types letters belongs to the node while its Peripheral has `spec.sharedWithNode`. Any
 device belongs to one namespace while its Peripheral has `spec.reservedFor`. The operator refuses to
 prepare it for other pods. The scheduler knows nothing of that, unless the claim has the selector
-from `not_reserved_for_others`. An admission policy adds such a selector where the cluster has
-mutating policies. Elsewhere a pod can be allocated a reserved device, and then never starts.
+from `not_reserved_for_others`. Where the cluster has mutating policies, one adds such a selector to
+the claims from templates. Otherwise a pod can be allocated a reserved device, and never starts.
 """
 
 from __future__ import annotations
 
 import json
+import re
 import shlex
 
 from .finding import Finding
@@ -20,11 +21,22 @@ RESERVED_FOR = "reservedFor"
 # The admission policy that keeps claims from the devices of other namespaces, and its binding.
 RESERVATION_POLICY = f"reservations.{GROUP}"
 NOT_SHARED: Object = {"sharedWithNode": False}
+# The selector of `not_reserved_for_others`, or the selector that the admission policy adds.
+_FOR_NAMESPACE = re.compile(
+    re.escape(f'device.attributes["{GROUP}"].?{RESERVED_FOR}.orValue(')
+    + r'"[-a-z0-9]*"\) (?:in \["", |== )"([-a-z0-9]+)"\]?'
+)
 
 
 def not_reserved_for_others(namespace: str) -> str:
     """Return the CEL selector for the devices that the pods of a namespace may read."""
     return f'device.attributes["{GROUP}"].?{RESERVED_FOR}.orValue("") in ["", "{namespace}"]'
+
+
+def selected_namespace(selector: str) -> str:
+    """Return the namespace for which a generated CEL selector was written, or an empty string."""
+    found = _FOR_NAMESPACE.fullmatch(selector)
+    return found[1] if found else ""
 
 
 def reservation_command(device: str, namespace: str) -> str:

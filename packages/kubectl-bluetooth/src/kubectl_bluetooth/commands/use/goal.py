@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import partial
 
 from ...cluster.kubectl import Kubectl, KubectlError, Object
 from ...model.claims.selection import FIXED_ORDER_ANNOTATION, NO_WAKE_PRESS_ANNOTATION
@@ -66,9 +67,11 @@ def goal_for(
     (container,) = (found for found in spec.running_containers if found.name == container_name)
     selection = options.selection
     replicas = program.replicas_when_started
-    manifest = template(
-        program.workload, selection, controllers, host_users=spec.host_users, replicas=replicas
-    )
+    build = partial(template, program.workload, host_users=spec.host_users, replicas=replicas)
+    manifest = build(selection, controllers, is_portable=True)
+    # A workload that has the printed template keeps it, because another one would restart its pods.
+    if not options.output and manifest["metadata"]["name"] != item.claim_template:
+        manifest = build(selection, controllers)
     marks = _template_annotations(program, Template.parse(manifest), container, options)
     manifest["metadata"]["annotations"] = marks
     wanted = Template.parse(manifest)

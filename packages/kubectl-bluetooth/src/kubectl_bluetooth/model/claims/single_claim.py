@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import unicodedata
+from copy import deepcopy
 
 from ..objects import GROUP, NO_NAME, Object, Peripheral
 from . import speakers
@@ -20,7 +21,7 @@ REQUEST = "controller"
 
 def with_devices(devices: Object, name: str, template: bool, namespace: str) -> Object:
     """Return a ResourceClaim, or a ResourceClaimTemplate, whose spec contains these `devices`."""
-    spec: Object = {"devices": devices}
+    spec: Object = {"devices": with_defaults(devices)}
     metadata = {"name": name}
     return {
         "apiVersion": API_VERSION,
@@ -28,6 +29,20 @@ def with_devices(devices: Object, name: str, template: bool, namespace: str) -> 
         "metadata": {**metadata, "namespace": namespace} if namespace else metadata,
         "spec": {"spec": spec} if template else spec,
     }
+
+
+def with_defaults(devices: Object) -> Object:
+    """Return a copy of `devices` whose requests state the values that the API server would add.
+
+    `kubectl apply` and Argo CD compare the list of requests as a whole. Without these values, a
+    manifest always differs from its stored object.
+    """
+    devices = deepcopy(devices)
+    for request in devices["requests"]:
+        for option in request.get("firstAvailable") or [request["exactly"]]:
+            option.setdefault("allocationMode", "ExactCount")
+            option.setdefault("count", 1)
+    return devices
 
 
 def request_name(peripheral: Peripheral) -> str:

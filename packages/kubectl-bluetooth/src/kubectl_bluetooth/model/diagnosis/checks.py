@@ -11,6 +11,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from difflib import get_close_matches
 from enum import Enum, auto
+from functools import partial
 
 from ..claims.selection import Selection
 from ..finding import Finding, Status
@@ -24,6 +25,7 @@ from ..kinds.claims import Claim, Template
 from ..kinds.pods import ClaimEntry, Pod
 from ..kinds.workloads import WorkloadObject
 from ..managers import manager_of, source_of
+from ..ownership import selected_namespace
 from ..programs import (
     PodClaim,
     Program,
@@ -202,8 +204,9 @@ def _without_claim(cluster: Snapshot, pod: Pod, entry: ClaimEntry) -> Iterator[F
 
 def _match(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     """Yield findings if no controller matches a claim, or an allocated one is gone or unusable."""
+    unmatched = partial(find_unmatched_request, cluster, program.workload.namespace)
     for _, claim in _claims(cluster, program.pods):
-        if not claim.is_allocated and (finding := find_unmatched_request(cluster, claim.devices)):
+        if not claim.is_allocated and (finding := unmatched(claim.devices)):
             yield waiting.without_controllers(cluster, program, claim, finding)
         elif claim.has_lost_controller:
             text = (
@@ -214,8 +217,25 @@ def _match(cluster: Snapshot, program: Program) -> Iterator[Finding]:
             yield _by_restart(cluster, forecast(cluster, program), gain)
     if cluster.is_partial and not allocated_to(cluster, program) and _wants_pods(program):
         for _, claim in _claims(cluster, program.all_pods):
-            yield from filter(None, [find_unmatched_request(cluster, claim.devices)])
+            yield from filter(None, [unmatched(claim.devices)])
     yield from _unusable(cluster, program)
+
+
+def _moved(program: Program, claim: PodClaim) -> Iterator[Finding]:
+    """Yield a warning if a claim has a selector that was written for another namespace."""
+    own = program.workload.namespace
+    selectors = (selector for option in claim.devices.options for selector in option.selectors)
+    for named in map(selected_namespace, selectors):
+        if named in ("", own):
+            continue
+        text = (
+            f"A selector of its claim names the namespace {named}, so it gets no device that is"
+            f" reserved for {own}."
+        )
+        if command := use_again(program, "-o", "yaml") if claim.name == OWN_CLAIM else "":
+            yield Finding("warning", f"{text} Replace its manifest with this output:", command)
+        else:
+            yield Finding("warning", f"{text} Create the claim again without that selector.")
 
 
 def _unusable(cluster: Snapshot, program: Program) -> Iterator[Finding]:
@@ -404,6 +424,7 @@ def _next_start(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     an obstacle, or a controller that it uses no longer matches, for example after a rename.
     """
     held = allocated_to(cluster, program)
+    namespace = program.workload.namespace
     pods = [program.next_pod] if program.next_pod else program.pods
     for pod in pods:
         for entry, key in pod.claims():
@@ -414,9 +435,10 @@ def _next_start(cluster: Snapshot, program: Program) -> Iterator[Finding]:
                 text = f"Its next pod will not start, because {name} was deleted. Create it again."
                 yield Finding("problem", text, use_again(program) or program.workload.use)
     for _, claim in _claims(cluster, pods):
-        if finding := find_unmatched_request(cluster.all_connected, claim.devices, held):
+        if finding := find_unmatched_request(cluster.all_connected, namespace, claim.devices, held):
             status: Status = "problem" if held else "warning"
             yield Finding(status, f"Its next pod will not start. {finding.text}", finding.command)
+        yield from _moved(program, claim)
     if any(_claims(cluster, pods)) and (found := forecast(cluster.switched_on, program).obstacle):
         yield Finding("warning", f"Its next pod will not start. {found.text}", found.command)
     for controller in held:

@@ -245,7 +245,9 @@ class _Search:
                 yield too_many_replicas(cluster, program.workload, program.replicas, best.replicas)
             return
         claims = self._demand.claims
-        yield from filter(None, (find_unmatched_request(cluster, devices) for devices in claims))
+        for devices in claims:
+            if unmatched := find_unmatched_request(cluster, program.workload.namespace, devices):
+                yield unmatched
         suitable = [
             controller
             for controller in cluster.controllers

@@ -23,20 +23,20 @@ RECREATE = """--patch='{"spec":{"strategy":{"type":"Recreate","rollingUpdate":nu
 
 
 def find_unmatched_request(
-    cluster: Snapshot, devices: Devices, suspects: Sequence[Controller] = ()
+    cluster: Snapshot, namespace: str, devices: Devices, suspects: Sequence[Controller] = ()
 ) -> Finding | None:
     """Return a finding for the first request of a claim that matches no controller at all.
 
     A missing DeviceClass is reported too, and requests for other drivers are skipped. The result is
-    None if nothing is found. `devices` is the `devices` field of the claim. `suspects` are the
-    controllers that the workload uses now, which the advice considers first.
+    None if nothing is found. `devices` is the `devices` field of a claim in `namespace`.
+    `suspects` are the controllers that the workload uses now. The advice considers them first.
     """
     for request in filter(lambda request: may_be_ours(cluster, request), devices.requests):
         last = request.options[-1]  # the last alternative asks for the least
         if (name := last.device_class) not in cluster.classes:
             return _without_class(name)
         if not any(matching(cluster, option) for option in request.options):
-            return mismatch(cluster, last, suspects, _named_in(cluster, devices))
+            return mismatch(cluster, namespace, last, suspects, _named_in(cluster, devices))
     return None
 
 
@@ -78,7 +78,7 @@ def _shortage(
     if (name := option.device_class) not in cluster.classes:
         return _without_class(name)
     if not (candidates := matching(cluster, option)):
-        return mismatch(cluster, option)
+        return mismatch(cluster, workload.namespace, option)
     obstacles = {
         controller.name: _obstacle(cluster, workload, controller, option, ending)
         for controller in candidates

@@ -149,10 +149,12 @@ async def test_kodi_and_a_game_take_turns(game, pads, large_programs_image, plug
     to_the_game, to_kodi = typed(block(*TURNS, containing=" switch "))
     kodi_gets_it = r'BUTTON \[ 0 \] on "DualSense.*" pressed'
 
-    async def agree(arguments, question, result):
+    async def agree(arguments, *texts):
+        *questions, result = texts
         with plugin.start(*arguments, "-n", game.room) as terminal:
-            await expect(terminal, rf"{question}.*\[y/N\]")
-            terminal.press("y\n")
+            for question in questions:
+                await expect(terminal, rf"{question}.*\[y/N\]")
+                terminal.press("y\n")
             await expect(terminal, result)
             await succeed(terminal)
         print(terminal.plain)
@@ -163,7 +165,7 @@ async def test_kodi_and_a_game_take_turns(game, pads, large_programs_image, plug
     await taps_until(game, on, kodi_gets_it)
 
     await deploy(game, "game", large_programs_image, "python3 /start/sdl.py 3")
-    await agree(for_the_game, "in use by deployment .*/kodi.*zero replicas", "bluetooth switch")
+    await agree(for_the_game, "share a screen with", "What is not saved", "bluetooth switch")
     await agree(to_the_game, r"Stop deployment \S+/kodi, which has Red", "/game: It has Red")
     await game.has_one_pod("Running")
     await game.prints("found 2 gamepads")

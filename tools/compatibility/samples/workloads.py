@@ -109,6 +109,10 @@ CASES = {
         _privileged(_workload("Deployment", "program", _ROLLING)),
         Options("deployment/program", Selection(players=2), force=True),
     ),
+    "use-screen": Case(
+        _workload("Deployment", "program", _ROLLING),
+        Options("deployment/program", Selection(players=2), screen="tv", force=True),
+    ),
 }
 
 
@@ -163,7 +167,8 @@ class _MemoryKubectl(Kubectl):
         return self
 
     def run(self, *arguments: str, stdin: str = "") -> str:
-        verb, *words = (word for word in arguments if not word.startswith("--"))
+        named = (word for word in arguments if not word.startswith("--"))
+        verb, *words = (part for word in named for part in word.split("/"))
         flags = dict(word.split("=", 1) for word in arguments if "=" in word)
         match verb, words:
             case "get", [resources]:

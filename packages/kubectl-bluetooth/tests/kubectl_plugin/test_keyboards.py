@@ -62,7 +62,11 @@ class House(Home):
                 return "{}"
             case ("version", *_):
                 return json.dumps({"serverVersion": {"major": "1", "minor": "34"}})
-            case ("create" | "delete", *_) | ("patch", "deployments.apps", *_):
+            case ("create" | "delete", *_) | (
+                "patch",
+                "deployments.apps" | "statefulsets.apps",
+                *_,
+            ):
                 self.written.append(" ".join(arguments))
                 return "{}"
             case ("patch", "resourceclaimtemplates.resource.k8s.io", *_):

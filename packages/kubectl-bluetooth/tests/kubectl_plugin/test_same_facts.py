@@ -5,7 +5,7 @@ import random
 import pytest
 from kubectl_bluetooth.model.forecast.turn import to_play
 
-from .household import NAMES, App, as_the_page_sees, forecast_of, household, stopped
+from .household import App, as_the_page_sees, forecast_of, household, stopped
 
 
 def answer(cluster):
@@ -23,9 +23,7 @@ def test_generated_households(is_cordoned):
     nodes = {"den": {"metadata": {"name": "den"}, "spec": {"unschedulable": is_cordoned}}}
     for seed in range(100):
         draw = random.Random(seed)
-        pads = draw.sample(
-            [word for word in NAMES if word not in ("tv", "keys")], draw.randint(1, 4)
-        )
+        pads = draw.sample(["red", "blue", "green", "pink"], draw.randint(1, 4))
         marks = {pad: draw.choice(["", "", ":off"]) for pad in pads}
         listed = " ".join(pad + marks[pad] for pad in sorted(pads, key=marks.get))
         wishes = {name: draw.choice("124") for name in ("kodi", "game")}
@@ -33,6 +31,8 @@ def test_generated_households(is_cordoned):
         has = " ".join(draw.sample(pads, min(len(pads), int(wishes[running]))))
         apps = {name: stopped(wish, can_exchange=True) for name, wish in wishes.items()}
         apps[running] = App(wishes[running], has=has, can_exchange=True)
+        for app in apps.values():
+            app.screen = draw.choice(["", "tv", "tv", "desk"])
         home = household(listed, nodes, **apps)
         assert answer(as_the_page_sees(home)) == answer(home), seed
         assert (answer(home) == "refused") is is_cordoned, seed

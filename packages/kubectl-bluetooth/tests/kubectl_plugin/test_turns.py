@@ -238,24 +238,24 @@ def using(kubectl, terminal):
     return 0
 
 
+TV = {"screen": "tv"}
 # The household in which the game gets its claim, and the answers -> what happens before that.
 USES = {
     "a free pad": (home("red", game=App()), None, "", 0, ""),
     "it could never start": (home("red", game=App("red 1", "red")), "y", "", 3, "next pod would not start"),
     "it is stopped, and sets nodeName": (home("red", game=stopped(pod={"nodeName": "den"}), kodi=App(has="red")), "y", "", 3, "nodeName"),
-    "it takes turns": (home("red", game=App(), kodi=App(has="red")), "y", "stop game", 0, "in use by .*kodi.*zero replicas"),
-    "the user declines": (home("red", game=App(), kodi=App(has="red")), "n", "", 3, "--force"),
+    "it takes turns": (home("red", game=App(**TV), kodi=App(has="red", **TV)), "y", "stop game", 0, "Stop .*game, because .*kodi runs on the same screen.*not saved"),
+    "the user declines": (home("red", game=App(**TV), kodi=App(has="red", **TV)), "n", "", 3, "Nothing was changed"),
+    "it has a screen of its own": (home("red", game=App(**TV), kodi=App(has="red")), "y", "", 3, "in use by .*kodi.*--replicas=0.*--force"),
     "a script is told how": (home("red", game=App(), kodi=App(has="red")), None, "", 3, "--replicas=0"),
     "it is stopped already": (home("red", game=stopped(metadata=HELM), kodi=App(has="red")), None, "", 0, "Leave replicas out"),
     "it would lose its volumes": (home("red", game=App(**DELETES), kodi=App(has="red")), "y", "", 3, RETAIN),
     "a script is not told to delete them": (home("red", game=App(**DELETES), kodi=App(has="red")), None, "", 3, RETAIN),
     "it gets the pad in the drawer instead": (home("red blue:off", game=App("2", **DELETES), kodi=App(has="red")), "y", "", 0, RETAIN),
     "Kodi waits, and would lose its volumes": (home("red", game=App(has="red"), kodi=App(**DELETES)), "y", "", 3, RETAIN),
-    "Kodi comes from Flux": (home("red", game=App(), kodi=App(has="red", metadata=FLUX)), "y", "stop game", 0, ""),
+    "Kodi comes from Flux": (home("red", game=App(**TV), kodi=App(has="red", metadata=FLUX, **TV)), "y", "stop game", 0, ""),
     "Kodi has an autoscaler": (home("red", game=App(), kodi=App(has="red"), autoscaled=["kodi"]), "y", "", 3, "ScaledObject"),
-    "only the pad in the drawer is free": (home("red blue:off", game=App("2"), kodi=App(has="red")), "y", "stop game", 0, "only what is off: blue"),
-    "the user wants that pad": (home("red blue:off", game=App("2"), kodi=App(has="red")), "n", "", 0, ""),
-    "a script gets that pad": (home("red blue:off", game=App("2"), kodi=App(has="red")), None, "", 0, "take turns"),
+    "a script gets the pad in the drawer": (home("red blue:off", game=App("2"), kodi=App(has="red")), None, "", 0, "only what is off: blue.*take turns"),
     "Kodi waits": (home("red", game=App(has="red"), kodi=App()), "y", "stop kodi", 0, "kodi would take its controllers"),
     "Kodi may not be stopped": (home("red", game=App(has="red"), kodi=App()), "n", "", 3, "Nothing was changed"),
     "a script cannot agree": (home("red", game=App(has="red"), kodi=App()), None, "", 3, "switch deployment/game"),

@@ -66,13 +66,14 @@ class Offer:
 
         def handed_over(workload: Workload) -> list[Controller]:
             share = self.turn.outcome.holders.get(workload, ())
-            return [shown[found.name] for found in share if found.name in shown]
+            gets = self.turn.outcome.controllers if self._starts else ()
+            return [shown[found.name] for found in share if found in gets and found.name in shown]
 
         return [(workload.name, handed_over(workload)) for workload in self.turn.stopped_others]
 
-    def left_asleep(self, shown: Mapping[str, Controller]) -> list[Controller]:
-        """Return the sleeping controllers that suit the program, and stay with other programs."""
-        names = (left.controller.name for left in self.turn.left_asleep)
+    def left_out(self, shown: Mapping[str, Controller]) -> list[Controller]:
+        """Return the controllers that suit the program, and stay with other programs."""
+        names = (left.controller.name for left in self.turn.left_out)
         return [shown[name] for name in names if name in shown]
 
     def lost_guests(self, shown: Mapping[str, Controller]) -> list[tuple[Controller, bool]]:

@@ -62,7 +62,7 @@ class Attempt:
     @property
     def replaced(self) -> list[str]:
         """The keys of the programs that had the controllers before, and so are the way back."""
-        return [key_of(workload) for workload in self.turn.outcome.holders]
+        return [key_of(workload) for workload in self.turn.replaced]
 
 
 class Turns:

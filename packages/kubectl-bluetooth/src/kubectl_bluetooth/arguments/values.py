@@ -32,6 +32,16 @@ def player(text: str) -> int:
     return int(text)
 
 
+def screen(text: str) -> str:
+    """Check the name of a screen, which has to be valid as the value of a label."""
+    if not re.fullmatch("[A-Za-z0-9]([-._A-Za-z0-9]{0,61}[A-Za-z0-9])?", text):
+        raise argparse.ArgumentTypeError(
+            f'"{text}" is not a valid name for a screen. Use up to 63 letters and digits, with'
+            " dashes, dots or underscores between them, such as living-room."
+        )
+    return text
+
+
 def address(text: str) -> str:
     """Parse a typed Bluetooth address, and return it in upper case with colons.
 

@@ -32,6 +32,11 @@ def add_use_options(command: argparse.ArgumentParser) -> None:
         " input, the command asks"
     )
     add("--container", default="", metavar="NAME", help=text)
+    text = (
+        "the screen on which the workload takes turns with others, such as living-room; alone,"
+        " this option changes nothing else and restarts nothing"
+    )
+    add("--screen", type=values.screen, metavar="NAME", help=text)
     add_class_option(command, default=None)
     _add_wake_press_option(command)
     text = (

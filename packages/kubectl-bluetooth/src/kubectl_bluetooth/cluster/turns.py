@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 
 from ..model.forecast import turn as steps
-from ..model.forecast.forecast import Forecast
+from ..model.forecast.forecast import Forecast, Outcome
 from ..model.forecast.safety import Refusal
 from ..model.forecast.turn import (
     Move,
@@ -38,6 +38,7 @@ from .outage import outlast
 
 # The shortest time for which a command waits until the pods of the stopped workloads have ended.
 _STOP_TIMEOUT = 120  # seconds
+QUESTION = "Continue? What is not saved is lost."
 
 
 def refusal(kubectl: Kubectl, now: Snapshot, turn: Turn) -> Refusal | None:
@@ -50,20 +51,15 @@ def refusal(kubectl: Kubectl, now: Snapshot, turn: Turn) -> Refusal | None:
 def to_play(kubectl: Kubectl, now: Snapshot, found: Forecast) -> Turn:
     """Return the steps that let a workload play, with the sleeping controllers that can be had.
 
-    A workload that only a sleeping controller concerns goes on running if the user may not stop it,
-    or if an autoscaler would start it again.
+    A workload that is not needed for the start goes on running if the user may not stop it, or if
+    an autoscaler would start it again.
     """
     needed = stopped_by(steps.to_play(now, found, spared=now.workloads).moves)
     spared: set[Workload] = set()
     while True:
         turn = steps.to_play(now, found, spared=spared)
-        further = (move for move in turn.moves if isinstance(move, Stop))
-        refused = {
-            move.workload
-            for move in further
-            if move.workload not in needed
-            and why_not(kubectl, now, Turn(move.workload, [move], turn.outcome))
-        }
+        further = (workload for workload in stopped_by(turn.moves) if workload not in needed)
+        refused = {workload for workload in further if why_not_stop(kubectl, now, workload)}
         if not refused:
             return turn
         spared |= refused
@@ -89,6 +85,18 @@ def why_not(kubectl: Kubectl, now: Snapshot, turn: Turn) -> str:
         return ""
     except KubectlError as error:
         return str(error)
+
+
+def why_not_stop(kubectl: Kubectl, now: Snapshot, workload: Workload) -> str:
+    """Return why the user cannot stop a workload safely; empty if nothing speaks against it."""
+    stop = Stop(workload, now.workloads[workload].replicas, "")
+    return why_not(kubectl, now, Turn(workload, [stop], Outcome()))
+
+
+def left_running(kubectl: Kubectl, now: Snapshot, workload: Workload) -> str:
+    """Return the message about a workload that cannot be stopped, although its screen is needed."""
+    reason = why_not_stop(kubectl, now, workload)
+    return f"{workload} goes on running on the same screen. {reason}".strip()
 
 
 def also_stopped(*turns: Turn) -> str:

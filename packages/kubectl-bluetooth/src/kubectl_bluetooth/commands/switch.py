@@ -43,7 +43,7 @@ class Options:
 
 
 def switch(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
-    """Stop the workloads that have or await the controllers of a workload, and start that workload.
+    """Start a workload, after stopping those that have its screen or its controllers.
 
     Returns the exit status.
     """
@@ -60,8 +60,10 @@ def switch(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     vacancy = _vacancy(now, turn)
     if turn.moves or not vacancy:
         steps.show_texts(terminal, [*map(str, turn.moves)], notes(now, turn))
-    for left in turn.left_asleep:
+    for left in turn.left_out:
         terminal.result(readable(str(left)))
+    for other in turn.left_running:
+        terminal.result(turns.left_running(kubectl, now, other))
     if vacancy:
         terminal.result(readable(f"{workload} has its controllers already. {vacancy.text}"))
         terminal.result(f"    {vacancy.command}")
@@ -69,7 +71,7 @@ def switch(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
         terminal.say(steps.DRY_RUN)
         return OK
     must_ask = turn.ends_a_program and not options.yes
-    if must_ask and not terminal.confirm("Continue? What is not saved is lost.", "Add --yes."):
+    if must_ask and not terminal.confirm(turns.QUESTION, "Add --yes."):
         raise Problem(_UNCHANGED, UNFINISHED)
     try:
         is_new = turns.run(kubectl, terminal, now, turn.moves, options.timeout)
@@ -167,10 +169,9 @@ def _offer_way_back(kubectl: Kubectl, terminal: Terminal, turn: Turn, options: O
     """Offer to stop a workload that has not started, and to start the earlier workloads again."""
     moves = to_go_back(turn)
     earlier = [move.workload for move in moves if isinstance(move, Start)]
-    if not earlier:
-        return
     question = f"Go back to {' and '.join(map(str, earlier))}?"
-    if options.yes or not terminal.interactive or not terminal.confirm(question, ""):
+    may_ask = earlier and terminal.interactive and not options.yes
+    if not (may_ask and terminal.confirm(question, "")):
         _print_way_back(terminal, turn)
         return
     try:
@@ -189,7 +190,7 @@ def _offer_way_back(kubectl: Kubectl, terminal: Terminal, turn: Turn, options: O
 
 
 def _print_way_back(terminal: Terminal, turn: Turn) -> None:
-    if turn.outcome.holders:
+    if turn.replaced:
         terminal.say("To go back, run:")
-    for other in turn.outcome.holders:
+    for other in turn.replaced:
         terminal.say(f"    {other.switch}")

@@ -26,7 +26,7 @@ from .kinds.workloads import WorkloadObject
 from .objects import GROUP, Object, Peripheral, address_of
 from .ownership import RESERVED_FOR
 from .verdict import fault, verdict
-from .workloads import Workload
+from .workloads import SCREEN, Workload
 
 # The longest value of a device attribute in a ResourceSlice, in bytes.
 MAX_NAME = 64
@@ -336,6 +336,15 @@ class Snapshot:
         parsed = WorkloadObject.parse(item)
         return replace(self, workloads={parsed.workload: parsed, **self.workloads})
 
+    def with_screens(self, screens: Mapping[Workload, str]) -> Snapshot:
+        """Return a copy of this cluster in which some workloads are on these screens."""
+        workloads = dict(self.workloads)
+        for workload, screen in screens.items():
+            item = workloads[workload]
+            metadata = item.metadata._replace(labels={**item.labels, SCREEN: screen})
+            workloads[workload] = replace(item, metadata=metadata)
+        return replace(self, workloads=workloads)
+
     def _with_devices(self, changed: Callable[[Device], Device]) -> Snapshot:
         """Return a copy of this cluster in which a function has changed each device."""
         return self._with_lists(lambda devices: map(changed, devices))
@@ -363,6 +372,11 @@ class Snapshot:
     def can_stop(self, workload: Workload) -> bool:
         """Return whether a workload is a known Deployment or StatefulSet that may be scaled."""
         return bool(workload.use) and workload in self.workloads and workload not in self.fixed
+
+    def screen_of(self, workload: Workload) -> str:
+        """Return the name of a workload's screen; empty if it has none, or cannot be read."""
+        item = self.workloads.get(workload)
+        return item.labels.get(SCREEN, "") if item is not None else ""
 
     def keepers(self, controller: Controller, own: Workload) -> set[Workload] | None:
         """Return the workloads that keep a claimed controller, or None if they are not known.

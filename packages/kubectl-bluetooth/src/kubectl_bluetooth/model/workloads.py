@@ -24,6 +24,9 @@ OWN_CLAIM = "bluetooth"
 # The annotation in which a workload stores the strategy that it had before the first `use`, as
 # JSON.
 BEFORE = "bluetooth.liken.sh/before-use"
+# The label that names the screen on which a workload takes turns with others. It is on the workload
+# and not on its pods, so that a change restarts nothing.
+SCREEN = "bluetooth.liken.sh/screen"
 # The web page impersonates this service account to restart, stop or start a workload.
 RESTARTER = "system:serviceaccount:bluetooth-web:bluetooth-web-restarts"
 # The admission policy that allows this account no other change than a restart.

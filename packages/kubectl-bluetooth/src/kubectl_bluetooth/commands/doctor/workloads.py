@@ -11,6 +11,7 @@ from ...model.diagnosis.checks import about, collisions_in, diagnose, how_to_rem
 from ...model.finding import Finding
 from ...model.forecast.forecast import forecast
 from ...model.forecast.handover import missing_reservations
+from ...model.forecast.placement import neighbours, nodes_of
 from ...model.forecast.shortage import RECREATE
 from ...model.forecast.turn import notes_on_tools, to_stop_rivals
 from ...model.kinds.claims import DeviceClass
@@ -44,7 +45,30 @@ def findings(cluster: Snapshot, stranded: Collection[str] = ()) -> list[Finding]
         elif diagnosis := diagnose(cluster, program):
             found.append(diagnosis.finding)
         found += (about(program.workload, warning) for warning in _warnings(cluster, program))
-    return list(dict.fromkeys((*found, *without_claim(cluster))))
+    return list(dict.fromkeys((*found, *_screens(cluster), *without_claim(cluster))))
+
+
+def _screens(cluster: Snapshot) -> Iterator[Finding]:
+    """Yield the workloads of each screen, with a warning if several of them run on one node."""
+    by_screen: dict[str, list[Program]] = {}
+    for program in programs(cluster):
+        if screen := cluster.screen_of(program.workload):
+            by_screen.setdefault(screen, []).append(program)
+    for screen, members in sorted(by_screen.items()):
+        names = " and ".join(str(program.workload) for program in members)
+        text = f"The screen {screen} is for {names}."
+        crowded = [
+            program.workload
+            for program in members
+            for node in nodes_of(cluster, program)
+            if program.replicas and allocated_to(cluster, program)
+            if neighbours(cluster, program.workload, node)
+        ]
+        if crowded:
+            text += f" Several of them run at once. To keep only {crowded[0].name}, run:"
+            yield Finding("warning", text, crowded[0].switch)
+        else:
+            yield Finding("ok", text)
 
 
 def _of_class(item: DeviceClass) -> Iterator[Finding]:

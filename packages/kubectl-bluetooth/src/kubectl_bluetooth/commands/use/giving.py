@@ -25,6 +25,7 @@ from . import (
     preflight,
     remarks,
     reserving,
+    screen_choice,
     workload_patch,
 )
 from .changes import creations, workload_changes
@@ -57,9 +58,10 @@ def give(
     restarts = "template" in change.get("spec", {})
     found = preflight.forecast_with(now, program, goal.template)
     node, about_nodes = _choose_node(terminal, now, found, options) if restarts else ("", ())
-    if node:
-        change = workload_patch.merged(change, node_choice.keeping(now, node))
-        found = preflight.forecast_with(now.on_node(node), program, goal.template)
+    change = workload_patch.merged(change, node_choice.keeping(now, node))
+    place = now.on_node(node) if node else now
+    screens = screen_choice.choose(kubectl, terminal, place, found, options)
+    found = preflight.forecast_with(place.with_screens(screens), program, goal.template)
     phrases = (
         f"remove {' and '.join(paths)} from its mounts" if paths else "",
         *environment.phrases(item, goal.variables),
@@ -71,6 +73,7 @@ def give(
         *workload_changes(
             kubectl, now, item, change, *phrases, of_claims=f"give it {Selection.of(goal.template)}"
         ),
+        *screen_choice.steps_for(kubectl, now, screens),
     ]
     planned = reserving.plan(now, found, restarts=restarts)
     to_reserve = reserving.steps_for(kubectl, terminal, planned)
@@ -101,13 +104,12 @@ def give(
         turns.run(kubectl, terminal, now, before)
         is_stopped = any(isinstance(move, Stop) and move.workload == workload for move in before)
         steps.run([*own_steps, *([] if is_stopped else to_reserve), *last_steps])
+        old_pods = program.pods if restarts else ()
         if is_stopped or not program.replicas:
             text = f"The next pod of {workload} gets the controllers. To start it, run:"
             terminal.say(f"{text}\n    {workload.switch}")
-        else:
-            old_pods = program.pods if restarts else ()
-            if _follow(kubectl, terminal, goal, paths, old_pods, options.timeout):
-                reservations.correct(kubectl, terminal, now, workload, planned)
+        elif _follow(kubectl, terminal, goal, paths, old_pods, options.timeout):
+            reservations.correct(kubectl, terminal, now, workload, planned)
     for warning in remarks.warnings(now, program, goal, removed):
         terminal.finding(warning)
     return OK

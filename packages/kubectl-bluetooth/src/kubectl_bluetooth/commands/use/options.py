@@ -21,6 +21,7 @@ class Options:
     stated: frozenset[str] = frozenset()
     reset_options: bool = False
     container: str = ""
+    screen: str | None = None
     undo: bool = False
     dry_run: bool = False
     force: bool = False
@@ -34,6 +35,12 @@ class Options:
         """The settings of the selection that the command line names."""
         return [name for name in SETTINGS if name in (*self.stated, *self.selection.settings)]
 
+    @property
+    def is_only_for_screen(self) -> bool:
+        """Whether the command line names a screen, and says nothing about controllers or pods."""
+        others = (self.stated, self.reset_options, self.container, self.remove_mounts)
+        return bool(self.screen) and self.selection == Selection() and not any(others)
+
     def command(self, workload: Workload, container: str) -> str:
         """Return the command line that repeats this call of `use` for a specific container."""
         defaults = [name for name in self.named_settings if name not in self.selection.settings]
@@ -45,6 +52,8 @@ class Options:
             "--dry-run": self.dry_run,
         }
         words += (flag for flag, is_given in flags.items() if is_given)
+        if self.screen:
+            words += ["--screen", self.screen]
         if self.timeout != DEFAULT_TIMEOUT:
             words += ["--timeout", str(self.timeout)]
         if self.output:

@@ -13,13 +13,22 @@ from ...model.diagnosis.waiting import in_use
 from ...model.finding import Finding
 from ...model.forecast.forecast import Forecast
 from ...model.forecast.handover import forecast_with_handover
-from ...model.forecast.turn import Move, Stop, notes_on_tools, stopped_by, to_play, to_stop_rivals
+from ...model.forecast.turn import (
+    Move,
+    Stop,
+    Wait,
+    notes_on_tools,
+    stopped_by,
+    to_play,
+    to_stop_rivals,
+)
 from ...model.kinds.claims import DeviceClass, Template
-from ...model.programs import Program
+from ...model.programs import Program, allocated_to, program_of
 from ...model.replacement import holdup
 from ...model.snapshot import Snapshot
 from ...model.text import readable
 from ...model.volumes import volume_loss
+from ...model.workloads import Workload
 from ...problem import UNFINISHED, Problem
 from ...terminal import Terminal
 
@@ -49,9 +58,9 @@ def check(
 ) -> Sequence[Move]:
     """Return the steps that have to precede the change of a workload, or raise Problem.
 
-    If other workloads have the controllers, the user is offered a workload without replicas, which
-    `kubectl bluetooth switch` starts. If other workloads wait for them, and the change `restarts`
-    the workload, the user is asked to stop these.
+    If several workloads run on its screen, the user is asked to stop all but one. If other
+    workloads wait for its controllers, and the change `restarts` it, the user is asked to stop
+    these.
     """
     program = found.program
     may_ask = may_ask and terminal.interactive
@@ -63,26 +72,55 @@ def check(
         held = holdup(program.item, program.pods)
         if program.replicas and held is not None:
             raise _refusal(held.finding)
-    is_in_need = not found.doubt and (found.needs_holders or found.lacks_controller_that_is_on)
     if found.doubt:
         terminal.say(found.doubt)
-    if is_in_need and _takes_turns(kubectl, terminal, now, found, may_ask=may_ask):
-        for note in notes_on_tools(now, [program.workload]):
-            terminal.say(note)
-        stop = Stop(program.workload, program.replicas, "so that it can take turns")
-        return [stop] if program.replicas else []
-    if restarts and program.replicas:
-        return _stopping_rivals(kubectl, terminal, now, found, may_ask=may_ask)
-    return []
+    stops = _stops_on_screen(kubectl, terminal, now, found) if may_ask else []
+    if program.workload not in stopped_by(stops):
+        if not found.doubt and (found.needs_holders or found.lacks_controller_that_is_on):
+            _check_holders(kubectl, terminal, now, found)
+        if program.replicas and found.neighbours and not may_ask:
+            terminal.say(both_run(program.workload, found.neighbours))
+        if restarts and program.replicas:
+            rivals = [rival for rival in found.alone.rivals if rival not in stopped_by(stops)]
+            found = replace(found, alone=replace(found.alone, rivals=rivals))
+            return [*stops, *_stopping_rivals(kubectl, terminal, now, found, may_ask=may_ask)]
+    return stops
 
 
-def _takes_turns(
-    kubectl: Kubectl, terminal: Terminal, now: Snapshot, found: Forecast, *, may_ask: bool
-) -> bool:
-    """Return whether a workload is to take turns with the workloads that have its controllers.
+def both_run(workload: Workload, others: Sequence[Workload]) -> str:
+    """Return the message for a user who could not be asked which workload keeps the screen."""
+    names = " and ".join(map(str, others))
+    return f"It runs on one screen with {names}. To run it alone:\n    {workload.switch}"
 
-    Raises Problem if it is not, and could not start without these controllers.
+
+def _stops_on_screen(
+    kubectl: Kubectl, terminal: Terminal, now: Snapshot, found: Forecast
+) -> list[Move]:
+    """Return the steps that leave one workload running on the screen, or raise Problem.
+
+    A neighbour that plays goes on, because `use` usually restarts its own workload anyway.
     """
+    own = [found.program.workload] if found.program.replicas else []
+    playing = [other for other in found.neighbours if allocated_to(now, program_of(now, other))]
+    running = list(dict.fromkeys((*playing, *own, *found.neighbours)))
+    stops: list[Move] = []
+    for workload in running[1:]:
+        if turns.why_not_stop(kubectl, now, workload):
+            terminal.say(turns.left_running(kubectl, now, workload))
+        else:
+            why = f"because {running[0]} runs on the same screen"
+            stops.append(Stop(workload, now.workloads[workload].replicas, why))
+    for text in (*(f"{stop}." for stop in stops), *notes_on_tools(now, stopped_by(stops))):
+        terminal.say(text)
+    if stops and not terminal.confirm(turns.QUESTION, ""):
+        raise Problem("Nothing was changed.", UNFINISHED)
+    if stops and running[0] in own:
+        stops.append(Wait(stopped_by(stops)))  # a waiting pod would take its controllers
+    return stops
+
+
+def _check_holders(kubectl: Kubectl, terminal: Terminal, now: Snapshot, found: Forecast) -> None:
+    """Say which workloads have the controllers, and raise Problem if a pod would wait for them."""
     workload = found.program.workload
     turn = to_play(now, found, spared=now.workloads)
     if loss := volume_loss(now, [workload, *stopped_by(turn.moves)]):
@@ -91,27 +129,22 @@ def _takes_turns(
             raise _refusal(replace(loss, text=text))
         terminal.say(readable(text))
         terminal.say(f"    {loss.command}")
-        return False
+        return
     if refused := turns.refusal(kubectl, now, turn):
         if found.needs_holders:
             text = f"{in_use(found)} {refused.finding.text}"
             raise _refusal(replace(refused.finding, text=text))
-        return False
+        return
     terminal.say(readable(in_use(found)))
     if not found.program.replicas:
-        return True
-    if not found.needs_holders:
-        off = " and ".join(map(str, found.alone.controllers))
-        terminal.say(readable(f"It gets only what is off: {off}. {_TAKE_TURNS}"))
-        question = f"Stop {workload} instead, and set it up with zero replicas?"
-        return may_ask and terminal.confirm(question, "")
-    if not may_ask:
+        for note in notes_on_tools(now, [workload]):
+            terminal.say(note)
+    elif found.needs_holders:
         text = f"{_TAKE_TURNS} For that, stop this one, and then repeat your command:"
         raise _refusal(Finding("problem", text, f"kubectl scale {workload.arguments} --replicas=0"))
-    terminal.say(_TAKE_TURNS)
-    if not terminal.confirm(f"Stop {workload}, and set it up with zero replicas?", ""):
-        raise Problem(_REFUSAL, UNFINISHED)
-    return True
+    else:
+        off = " and ".join(map(str, found.alone.controllers))
+        terminal.say(readable(f"It gets only what is off: {off}. {_TAKE_TURNS}"))
 
 
 def _stopping_rivals(

@@ -10,6 +10,7 @@ from ...cluster.read_cluster import TEMPLATES
 from ...model.kinds.claims import Devices
 from ...model.kinds.workloads import WorkloadObject
 from ...model.programs import REPLICAS, allocated_to, program_of
+from ...model.workloads import SCREEN
 from ...problem import OK
 from ...terminal import Terminal, steps
 from . import environment, mount_removal, node_choice, reserving, workload_patch
@@ -30,11 +31,13 @@ def undo(kubectl: Kubectl, terminal: Terminal, item: WorkloadObject, dry_run: bo
         environment.patch(item, {}),
         node_choice.releasing(item),
         {"metadata": {"annotations": {REPLICAS: None}}} if REPLICAS in item.annotations else {},
+        {"metadata": {"labels": {SCREEN: None}}} if SCREEN in item.labels else {},
     )
     paths = mount_removal.restored_paths(item)
     of_mounts = f"mount {' and '.join(paths)} again" if paths else ""
     of_node = "remove its nodeSelector" if "spec" in node_choice.releasing(item) else ""
-    phrases = of_mounts, *environment.phrases(item, {}), of_node
+    of_screen = "take it off its screen" if SCREEN in item.labels else ""
+    phrases = of_mounts, *environment.phrases(item, {}), of_node, of_screen
     taking = "take its controllers away"
     plan = [
         *page_rights.steps_to_revoke(kubectl, workload),

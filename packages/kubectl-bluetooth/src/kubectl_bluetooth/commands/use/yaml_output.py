@@ -5,16 +5,18 @@ from __future__ import annotations
 from itertools import islice
 
 from ...cluster.claim_output import is_missing
-from ...cluster.kubectl import Kubectl
+from ...cluster.kubectl import Kubectl, Object
 from ...model.claims import single_claim
 from ...model.claims.selection import Selection
 from ...model.diagnosis import mount_collisions
+from ...model.kinds.workloads import WorkloadObject
 from ...model.managers import source_of
 from ...model.ownership import about_node_keyboard
 from ...model.programs import Program
 from ...model.snapshot import Snapshot
 from ...model.text import readable
 from ...model.variables import SDL
+from ...model.workloads import SCREEN
 from ...terminal import Terminal
 from ...terminal.output import to_yaml
 from . import environment, hidraw_option, remarks, workload_patch
@@ -22,7 +24,7 @@ from .goal import Goal
 
 
 def print_goal(
-    kubectl: Kubectl, terminal: Terminal, now: Snapshot, program: Program, goal: Goal
+    kubectl: Kubectl, terminal: Terminal, now: Snapshot, program: Program, goal: Goal, screen: str
 ) -> None:
     """Print the warnings about a goal to stderr, and then its YAML to stdout."""
     for note in hidraw_option.notes(now, goal.template):
@@ -32,10 +34,21 @@ def print_goal(
             terminal.say(warning.text)
     for known in goal.of_node:
         terminal.say(about_node_keyboard(known))
-    _print_yaml(kubectl, terminal, goal)
+    _print_yaml(kubectl, terminal, goal, screen)
 
 
-def _print_yaml(kubectl: Kubectl, terminal: Terminal, goal: Goal) -> None:
+def print_patch(item: WorkloadObject, screen: str, **members: Object) -> None:
+    """Print a patch for a workload as a comment, with its screen and further `members`."""
+    patch = {name: item.raw[name] for name in ("apiVersion", "kind")}
+    patch["metadata"] = {"name": item.name}
+    if screen:
+        patch["metadata"]["labels"] = {SCREEN: screen}
+    print(f"# Add this to the {item.kind}, or use it as a patch for kustomize:")
+    for line in to_yaml(patch | members).splitlines():
+        print(f"#   {line}")
+
+
+def _print_yaml(kubectl: Kubectl, terminal: Terminal, goal: Goal, screen: str) -> None:
     """Print the claim template and the patch for the workload as YAML, without applying them.
 
     The patch is printed as a comment, because `kubectl apply` would treat it as the whole workload.
@@ -51,13 +64,7 @@ def _print_yaml(kubectl: Kubectl, terminal: Terminal, goal: Goal) -> None:
     if Selection.of(goal.template).device_class == default and is_missing(kubectl, default):
         print(f"{to_yaml(single_claim.device_class())}\n---")
     print(to_yaml(goal.template.raw))
-    named = {name: item.raw[name] for name in ("apiVersion", "kind")}
-    named["metadata"] = {"name": item.name}
-    print(f"# Add this to the {item.kind}, or use it as a patch for kustomize:")
-    print(
-        *(f"#   {line}" for line in to_yaml(named | {"spec": change["spec"]}).splitlines()),
-        sep="\n",
-    )
+    print_patch(item, screen, spec=change["spec"])
     if SDL in goal.variables:
         print(f"# {environment.note(goal.variables[SDL])} Remove it with the privilege.")
     if goal.collisions:

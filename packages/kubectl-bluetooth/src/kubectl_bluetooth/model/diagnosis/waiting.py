@@ -67,6 +67,8 @@ def in_use(found: Forecast) -> str:
     """Return the sentences that say which other workloads have the controllers of a workload."""
     return " ".join(
         f"{' and '.join(map(str, share))} {'is' if len(share) == 1 else 'are'} in use by {holder}."
+        if share
+        else f"{holder} runs on the same screen."
         for holder, share in found.best.holders.items()
     )
 

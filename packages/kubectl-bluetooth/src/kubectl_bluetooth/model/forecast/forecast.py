@@ -8,6 +8,11 @@ same gamepad has to stop too, because it would take the gamepad first: it is a "
 A controller that is off but has no fault is "asleep". Nothing depends on its holder, so `best`
 leaves it running. `with_sleeping` adds such holders, for a user who wants to play now.
 
+The cluster cannot tell one television from two rooms, so the user can name the screen of a
+workload. Workloads with the same screen and node are "neighbours", and only one of them is to run.
+If either of two workloads has a screen, `best` stops one of them only if the other cannot start
+otherwise. `with_sleeping` then adds the neighbours.
+
 `allocation` imitates the scheduler. `placement` and `quota` know what else keeps a pod from
 starting, and `shortage` words the lack of controllers.
 """
@@ -16,6 +21,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 
 from ..claims.selector_mismatch import reserved
 from ..finding import Finding
@@ -31,6 +37,7 @@ from .demand import Demand, taken
 from .gains import Gain, improvements, losses, playable
 from .matching import can_get
 from .quota import Budget, is_queued
+from .safety import refusal_to_scale
 from .shortage import find_unmatched_request, shortage, too_many_replicas
 
 
@@ -44,7 +51,8 @@ class Outcome:
     replicas: int = 0
     # What its first pod gets on each node that the scheduler can choose, the best node first.
     by_node: Mapping[str, Sequence[Controller]] = field(default_factory=dict)
-    # The running workloads that have to stop, each with its share of `controllers`.
+    # The running workloads that have to stop, each with its share of `controllers`. The share of a
+    # neighbour can be empty.
     holders: Mapping[Workload, Sequence[Controller]] = field(default_factory=dict)
     # The workloads that wait for one of `controllers`, and would take it first.
     rivals: Sequence[Workload] = ()
@@ -71,13 +79,21 @@ class Forecast:
     search: _Search | None = field(default=None, repr=False, compare=False)
     # Whether a restart would let more people play, but only with a guest of another game.
     gains_by_guest: bool = False
+    # The workloads that are to end when it plays, whichever controllers they have.
+    neighbours: Sequence[Workload] = ()
 
     def with_sleeping(self, may_stop: Callable[[Workload], bool]) -> Outcome:
-        """Return `best`, extended by the sleeping controllers for which the claim has room.
+        """Return `best`, extended by the controllers of neighbours, and by sleeping controllers.
 
-        Their holders have to be on the same node and in the same namespace, and pass `may_stop`.
+        Only workloads that pass `may_stop` count. The holder of a sleeping controller also has to
+        be on the same node and in the same namespace. A running workload keeps its pod, unless
+        these stops give it more controllers.
         """
-        return self.search.with_sleeping(self.best, may_stop) if self.search else self.best
+        if self.search is None:
+            return self.best
+        is_restarted = bool(self.best.holders or self.gains or self.gains_by_guest)
+        keeps_pod = self.program.replicas > 0 and not is_restarted
+        return self.search.with_sleeping(self.best, may_stop, only_if_better=keeps_pod)
 
     @property
     def needs_holders(self) -> bool:
@@ -99,14 +115,20 @@ class Forecast:
         return any(controller.name == device for controller in concerned)
 
 
-def forecast(cluster: Snapshot, program: Program, instead: Devices | None = None) -> Forecast:
+def forecast(
+    cluster: Snapshot,
+    program: Program,
+    instead: Devices | None = None,
+    replacing: Collection[Workload] = (),
+) -> Forecast:
     """Forecast the next start of a workload.
 
     `instead` is the `devices` field of a claim that is to replace the claim which `use` has added.
+    `replacing` are running workloads that count as neighbours, whatever their screens are.
     """
     has = allocated_to(cluster, program)
     demand = Demand.of(cluster, program, instead)
-    search = _Search(cluster, program, demand, Budget(cluster, program, instead))
+    search = _Search(cluster, program, demand, Budget(cluster, program, instead), replacing)
     next_pod = program.next_pod
     bypass = placement.bypass(cluster, program, next_pod.spec) if next_pod is not None else None
     gains = list(losses(cluster, has))
@@ -117,15 +139,17 @@ def forecast(cluster: Snapshot, program: Program, instead: Devices | None = None
             gains += improvements(cluster, program, demand, search.free(()))
     except TooManyChoicesError:
         doubt = _doubt("too many requests")
-        return Forecast(program, has, obstacle=bypass, gains=gains, doubt=doubt)
+        near = search.neighbours(Outcome())
+        return Forecast(program, has, obstacle=bypass, gains=gains, doubt=doubt, neighbours=near)
     by_guest = any(gain.takes_guest for gain in gains)
     gains = [gain for gain in gains if not gain.takes_guest]
+    found = Forecast(program, has, alone, best, bypass, gains, neighbours=search.neighbours(best))
     if demand.unmodelled:
-        return Forecast(program, has, alone, best, bypass, gains, _doubt(demand.unmodelled))
+        return replace(found, doubt=_doubt(demand.unmodelled))
     obstacle = bypass or next(search.obstacles(best), None)
     doubt = "" if obstacle else _doubt_about_policy(cluster, program, instead)
     trusted = None if obstacle else search
-    return Forecast(program, has, alone, best, obstacle, gains, doubt, trusted, by_guest)
+    return replace(found, obstacle=obstacle, doubt=doubt, search=trusted, gains_by_guest=by_guest)
 
 
 def _doubt_about_policy(cluster: Snapshot, program: Program, instead: Devices | None) -> str:
@@ -163,7 +187,15 @@ def refusals(
 class _Search:
     """Tries the nodes on which a workload can run, and the workloads that could stop for it."""
 
-    def __init__(self, cluster: Snapshot, program: Program, demand: Demand, budget: Budget) -> None:
+    def __init__(
+        self,
+        cluster: Snapshot,
+        program: Program,
+        demand: Demand,
+        budget: Budget,
+        replacing: Collection[Workload],
+    ) -> None:
+        self._replacing = replacing
         self._budget = budget
         self._cluster = cluster
         self._program = program
@@ -189,25 +221,33 @@ class _Search:
         nodes = sorted(choices, key=lambda node: self._rank(node, choices[node]), reverse=True)
         return self._outcome_on(nodes, choices[nodes[0]]) if nodes else Outcome()
 
-    def with_sleeping(self, best: Outcome, may_stop: Callable[[Workload], bool]) -> Outcome:
-        """Return `best` with further holders, each of which adds a controller without a fault."""
+    def neighbours(self, best: Outcome) -> list[Workload]:
+        """Return the neighbours on the node of `best`, or else on each node that is possible."""
+        nodes = list(best.by_node)[:1] or placement.nodes_of(self._cluster, self._program)
+        return sorted({other for node in nodes for other in self._neighbours(node)})
+
+    def with_sleeping(
+        self, best: Outcome, may_stop: Callable[[Workload], bool], *, only_if_better: bool
+    ) -> Outcome:
+        """Return `best` with the neighbours, and with each holder that adds a good controller."""
         if not best.by_node:
             return best
         node = next(iter(best.by_node))
+        certain = list(dict.fromkeys((*best.holders, *filter(may_stop, self._neighbours(node)))))
         near = {
             user
             for controller in self._cluster.controllers
             if controller.node == node
             for user in self._users.get(controller.name, ())
             if user.namespace == self._program.workload.namespace and may_stop(user)
+            if not self._is_decided_by_screen(user)
         }
-        optional = sorted(near - set(best.holders))
+        optional = sorted(near - set(certain))
         try:
-            stopped = _fewest(
-                [*best.holders, *optional], optional, lambda some: self._worth(node, some)
-            )
-            is_better = self._worth(node, stopped) > self._worth(node, best.holders)
-            return self._outcome_on(list(best.by_node), stopped) if is_better else best
+            stopped = _fewest([*certain, *optional], optional, partial(self._worth, node))
+            if only_if_better and self._worth(node, stopped) <= self._worth(node, best.holders):
+                return best
+            return self._outcome_on(list(best.by_node), stopped)
         except TooManyChoicesError:
             return best
 
@@ -216,10 +256,11 @@ class _Search:
         if not (pods := self._pods(nodes[0], stopped)):
             return Outcome()
         controllers = taken(*pods)
-        # A holder without a share stops because it uses the quota.
+        # A holder without a share stops because it is a neighbour, or because it uses the quota.
+        neighbours = self._neighbours(nodes[0])
         holders = {
             holder: [found for found in controllers if holder in self._users[found.name]]
-            or self._suitable_of(holder, nodes[0])
+            or ([] if holder in neighbours else self._suitable_of(holder, nodes[0]))
             for holder in stopped
         }
         by_node = {
@@ -279,11 +320,14 @@ class _Search:
     ) -> Finding | None:
         """Return why a quota refuses some pods, although their holders and their rivals stop.
 
-        A workload that has no suitable controller on the node is never stopped for a quota.
+        Only a neighbour, or a workload with a suitable controller on the node, stops for a quota.
         """
         if not self._budget:
             return None
-        holders = [holder for holder in stopped if self._suitable_of(holder, node)]
+        neighbours = self._neighbours(node)
+        holders = [
+            other for other in stopped if other in neighbours or self._suitable_of(other, node)
+        ]
         if not self._budget.excess(len(pods), holders):
             return None
         rivals = filter(self._cluster.can_stop, self._rivals(taken(*pods), self.free(stopped)))
@@ -293,8 +337,8 @@ class _Search:
         """Yield a problem for each node on which only a quota keeps so many pods from starting."""
         if not self._budget:
             return
-        everybody = {user for users in self._users.values() for user in users}
         for node in self._demand.nodes:
+            everybody = self._stoppable(node)
             pods = self._demand.pods(node, self.free(everybody), replicas)
             if len(pods) == replicas and (excess := self._excess(node, everybody, pods)):
                 yield excess
@@ -336,25 +380,61 @@ class _Search:
     def _rank(self, node: str, stopped: Collection[Workload]) -> tuple[int, ...]:
         """Return a key that is highest for the best node.
 
-        A program that can be played in its room stays there, even if another room has more.
+        A program that can be played in its room stays there, even if another room has more. With a
+        screen, it stays there even if its controllers are off.
         """
         pods, on, healthy = self._worth(node, stopped)
-        return pods, on > 0, healthy > 0, node in self._own_nodes, on, healthy, -len(stopped)
+        neighbours = self._neighbours(node)
+        spares_other_screens = not any(map(self._is_decided_by_screen, {*stopped} - {*neighbours}))
+        is_own = node in self._own_nodes
+        has_screen = bool(self._cluster.screen_of(self._program.workload))
+        is_at_screen = has_screen and (is_own if self._own_nodes else bool(neighbours))
+        by_screen = spares_other_screens, is_at_screen
+        return pods, healthy > 0, *by_screen, on > 0, is_own, on, healthy, -len(stopped)
 
     def _fewest_holders(self, node: str) -> list[Workload]:
         """Return the workloads that have to stop for the best result on a node, and no others.
 
         A further controller that is off does not count here.
         """
+        cluster = self._cluster
+
+        def starts(stopped: Collection[Workload]) -> tuple[int, bool]:
+            pods, _, healthy = self._worth(node, stopped)
+            return pods, healthy > 0
 
         def worth(stopped: Collection[Workload]) -> tuple[int, int, bool]:
             pods, on, healthy = self._worth(node, stopped)
             return pods, on, healthy > 0
 
-        stopped = sorted({user for users in self._users.values() for user in users})
+        stopped = self._stoppable(node)
         # A workload that would lose its volumes cannot be stopped, so it is spared first.
-        order = sorted(stopped, key=lambda user: not loses_volumes(self._cluster, user))
-        return _fewest(stopped, order, worth)
+        order = sorted(stopped, key=lambda user: not loses_volumes(cluster, user))
+        neighbours = [
+            other
+            for other in self._neighbours(node)
+            if other in stopped and not refusal_to_scale(cluster, {other: 0})
+        ]
+        others = [user for user in order if user not in neighbours]
+        elsewhere = list(filter(self._is_decided_by_screen, others))
+        stopped = _fewest(stopped, elsewhere, starts)
+        stopped = _fewest(stopped, [user for user in others if user not in elsewhere], worth)
+        # The user may lack the right to stop a tenant who has chosen the same name for a screen.
+        neighbours.sort(key=lambda other: other.namespace == self._program.workload.namespace)
+        return _fewest(stopped, neighbours, starts)
+
+    def _neighbours(self, node: str) -> list[Workload]:
+        on_screen = placement.neighbours(self._cluster, self._program.workload, node)
+        return sorted({*on_screen, *self._replacing})
+
+    def _is_decided_by_screen(self, other: Workload) -> bool:
+        """Return whether the user has said if another workload takes turns with this workload."""
+        return any(map(self._cluster.screen_of, (other, self._program.workload)))
+
+    def _stoppable(self, node: str) -> list[Workload]:
+        """Return all other workloads whose stop could help the workload to start on a node."""
+        users = {user for users in self._users.values() for user in users}
+        return sorted(users.union(filter(self._cluster.can_stop, self._neighbours(node))))
 
     def _users_of(self, controller: Controller) -> set[Workload] | None:
         """Return the other workloads that keep a controller, or None if one cannot be stopped."""

@@ -13,8 +13,8 @@ from ..kinds.nodes import Node, NodeTerm, Requirement
 from ..kinds.pods import Pod, PodSpec
 from ..kinds.taints import Taint
 from ..managers import source_of
-from ..programs import Program
-from ..snapshot import Snapshot
+from ..programs import Program, allocated_to, our_claims, programs
+from ..snapshot import Snapshot, once_per_snapshot
 from ..workloads import Workload
 
 HOSTNAME = "kubernetes.io/hostname"
@@ -31,6 +31,27 @@ def possible_nodes(cluster: Snapshot, program: Program) -> list[str]:
     pod = program.model_pod
     nodes = sorted({controller.node for controller in cluster.controllers})
     return [node for node in nodes if not any(_obstacles(cluster, program, pod, node))]
+
+
+def nodes_of(cluster: Snapshot, program: Program) -> set[str]:
+    """Return the nodes on which a workload runs, or else the nodes on which it can start."""
+    present = {pod.spec.node_name for pod in program.pods if pod.spec.node_name}
+    # The web page reads no pods.
+    present |= {controller.node for controller in allocated_to(cluster, program)}
+    return present or set(possible_nodes(cluster, program))
+
+
+@once_per_snapshot
+def neighbours(cluster: Snapshot, workload: Workload, node: str) -> list[Workload]:
+    """Return the other workloads that run on a node, or wait for it, and have the same screen."""
+    screen = cluster.screen_of(workload)
+    return [
+        other.workload
+        for other in programs(cluster)
+        if screen and cluster.screen_of(other.workload) == screen
+        if other.workload != workload and other.replicas
+        if any(our_claims(cluster, other.model_pod)) and node in nodes_of(cluster, other)
+    ]
 
 
 def hostname_of(cluster: Snapshot, node: str) -> str:

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from ..finding import Finding
 from ..kinds.autoscalers import Autoscaler
 from ..managers import manager_of, options_to_last
-from ..programs import Program
+from ..programs import Program, allocated_to, program_of
 from ..snapshot import Controller, Snapshot
 from ..workloads import Workload
 from .forecast import Forecast, Outcome
@@ -21,6 +21,7 @@ from .safety import Refusal, refusal_to_scale
 
 _AT_START = "because a pod gets its controllers when it starts"
 _WAITS = "which waits for a controller"
+_ON_SCREEN = "which is on the same screen"
 
 
 @dataclass(frozen=True)
@@ -109,8 +110,8 @@ Move = Stop | Wait | Start | Restart | Reserve
 
 
 @dataclass(frozen=True)
-class LeftAsleep:
-    """A sleeping controller that suits a workload, but stays with other workloads."""
+class LeftOut:
+    """A controller that suits a workload, but stays with other workloads."""
 
     controller: Controller
     # Empty if the user may not read the workload that has it.
@@ -118,7 +119,8 @@ class LeftAsleep:
 
     def __str__(self) -> str:
         holders = " and ".join(map(str, self.holders)) or f"the claim {self.controller.claim}"
-        return f"It plays without {self.controller}, which is off and stays with {holders}."
+        state = "" if self.controller.is_on else "is off and "
+        return f"It plays without {self.controller}, which {state}stays with {holders}."
 
 
 @dataclass(frozen=True)
@@ -130,10 +132,14 @@ class Turn:
     outcome: Outcome
     # The waiting workloads that would take the controllers, and that cannot be stopped.
     unstoppable: Sequence[Workload] = ()
-    # The sleeping controllers that it plays without. Only `to_play` lists them.
-    left_asleep: Sequence[LeftAsleep] = ()
+    # The controllers that it plays without. Only `to_play` lists them.
+    left_out: Sequence[LeftOut] = ()
     # The guests that other games lose, although these games keep running.
     lost_guests: Sequence[LostGuest] = ()
+    # The stopped workloads that have been playing, and so are the way back.
+    replaced: Sequence[Workload] = ()
+    # The workloads that go on running on its screen, because they cannot be stopped.
+    left_running: Sequence[Workload] = ()
 
     @property
     def stopped_others(self) -> list[Workload]:
@@ -191,14 +197,15 @@ def to_play(
 ) -> Turn:
     """Return the steps that give a workload its best controllers, whoever has them now.
 
-    The steps also stop the holders of sleeping controllers, unless that would lead to a `refusal`,
-    or would scale one of the `spared` workloads. Without `may_patch`, the workload is restarted by
-    changing its replicas.
+    The steps also stop its neighbours and the holders of sleeping controllers, unless that would
+    lead to a `refusal`, or would scale one of the `spared` workloads. Without `may_patch`, the
+    workload is restarted by changing its replicas.
     """
 
     def turn_for(outcome: Outcome) -> Turn:
         restarts = bool(outcome.holders or found.gains or found.gains_by_guest)
-        return _turn(cluster, found, outcome, restarts=restarts, may_patch=may_patch)
+        neighbours = list(filter(may_stop, found.neighbours))
+        return _turn(cluster, found, outcome, neighbours, restarts=restarts, may_patch=may_patch)
 
     def may_stop(workload: Workload) -> bool:
         is_allowed = workload not in spared and cluster.can_stop(workload)
@@ -209,20 +216,25 @@ def to_play(
     further = set(stopped_by(fuller.moves)) - set(stopped_by(turn.moves))
     if all(map(may_stop, further)) and set(fuller.unstoppable) <= set(turn.unstoppable):
         turn = fuller
-    return replace(turn, left_asleep=list(_left_asleep(cluster, found, turn)))
+    left_running = [other for other in found.neighbours if other not in turn.stopped_others]
+    return replace(turn, left_out=list(_left_out(cluster, found, turn)), left_running=left_running)
 
 
-def _left_asleep(cluster: Snapshot, found: Forecast, turn: Turn) -> Iterator[LeftAsleep]:
-    """Yield the sleeping controllers that suit a workload, and that the steps leave with others."""
+def _left_out(cluster: Snapshot, found: Forecast, turn: Turn) -> Iterator[LeftOut]:
+    """Yield the controllers that suit a workload, and that the steps leave with others.
+
+    Nobody misses a controller that is switched on in another room.
+    """
+    own = [*found.has, *turn.outcome.controllers]
     for controller in cluster.controllers:
-        is_asleep = not controller.is_on and not cluster.fault_of(controller)
-        is_own = controller in found.has or controller in turn.outcome.controllers
-        if not is_asleep or is_own or not controller.claim:
+        if controller in own or not controller.claim or cluster.fault_of(controller):
+            continue
+        if controller.is_on and all(controller.node != mine.node for mine in own):
             continue
         keepers = cluster.keepers(controller, turn.workload)
         holders = sorted((keepers or set()) - {turn.workload, *stopped_by(turn.moves)})
         if (holders or keepers is None) and wants(cluster, found.program, controller):
-            yield LeftAsleep(controller, holders)
+            yield LeftOut(controller, holders)
 
 
 def to_restart(cluster: Snapshot, found: Forecast, *, may_patch: bool = True) -> Turn:
@@ -244,13 +256,11 @@ def to_go_back(turn: Turn) -> list[Move]:
     """Return the steps that stop a workload again, and start the workloads that it has replaced."""
     stops = (move for move in turn.moves if isinstance(move, Stop))
     starts = [
-        Start(stop.workload, stop.replicas)
-        for stop in stops
-        if stop.workload in turn.outcome.holders
+        Start(stop.workload, stop.replicas) for stop in stops if stop.workload in turn.replaced
     ]
-    if not starts:
+    own = next((move for move in turn.moves if isinstance(move, Start)), None)
+    if not starts or own is None:
         return []
-    own = next(move for move in turn.moves if isinstance(move, Start))
     devices = [controller.name for controller in turn.outcome.controllers]
     stop = Stop(turn.workload, own.replicas, "which has not started")
     returns = [move.reverse for move in turn.moves if isinstance(move, Reserve)]
@@ -258,17 +268,27 @@ def to_go_back(turn: Turn) -> list[Move]:
 
 
 def _turn(
-    cluster: Snapshot, found: Forecast, outcome: Outcome, *, restarts: bool, may_patch: bool
+    cluster: Snapshot,
+    found: Forecast,
+    outcome: Outcome,
+    neighbours: Sequence[Workload] = (),
+    *,
+    restarts: bool,
+    may_patch: bool,
 ) -> Turn:
     program = found.program
     workload = program.workload
     restarts = restarts and program.replicas > 0
     # The waiting workloads stop first, because they would take a controller that becomes free.
-    stopped = {rival: _WAITS for rival in outcome.rivals if cluster.can_stop(rival)}
+    idle = [other for other in neighbours if not allocated_to(cluster, program_of(cluster, other))]
+    stopped = dict.fromkeys(idle, _ON_SCREEN)
+    stopped |= {rival: _WAITS for rival in outcome.rivals if cluster.can_stop(rival)}
     if restarts and (outcome.holders or not (may_patch and _is_released_by_restart(program))):
         stopped[workload] = _AT_START if found.has else _WAITS
-    for holder, share in outcome.holders.items():
-        stopped[holder] = f"which has {', '.join(map(_with_state, share))}"
+    others = dict.fromkeys((*outcome.holders, *neighbours))
+    for other in others:
+        share = ", ".join(map(_with_state, outcome.holders.get(other, ())))
+        stopped[other] = f"which has {share}" if share else _ON_SCREEN
     moves: list[Move] = [
         Stop(other, cluster.workloads[other].replicas, why) for other, why in stopped.items()
     ]
@@ -288,7 +308,8 @@ def _turn(
     unstoppable = [rival for rival in outcome.rivals if releases and rival not in stopped]
     gets = outcome.controllers if starts or restarts else ()
     lost = lost_guests(cluster, workload, gets, template_with_guests(cluster, program), stopped)
-    return Turn(workload, moves, outcome, unstoppable, lost_guests=list(lost))
+    replaced = [other for other in others if other not in idle]
+    return Turn(workload, moves, outcome, unstoppable, lost_guests=list(lost), replaced=replaced)
 
 
 def _with_state(controller: Controller) -> str:

@@ -1,6 +1,7 @@
 """Long and deep selectors, with the results of Kubernetes' CEL library for rows.DEVICE."""
 
 D = 'device.attributes["dra.example.com"]'
+ZEROS = "0" * 4400
 LOOP = "lists.range(90000).size() > 0"
 
 
@@ -39,6 +40,9 @@ CHAINS = (
     ("125 right operands", inside("true==(", "true", ")", 125), "compile error", False),
     ("deep logic", inside("!(1>2||true&&", f"has({D}.ok)", "&&true||1>2)", 120), "true", True),
     ("deeper logic", inside("!(false||true&&", "true", "&&true||false)", 248), "true", True),
+    ("4,400 zeros", f"int('{ZEROS}1') == {ZEROS}1", "true", True),
+    ("4,400 nines", f"uint('{'9' * 4400}') == 1u", "compile error", False),
+    ("a long duration", f"duration('{ZEROS}1.5{ZEROS}s') == duration('1500ms')", "true", True),
     ("3,000 negations", "!" * 3000 + "true", "true", True),
     (
         "variables that read each other",

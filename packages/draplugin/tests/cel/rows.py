@@ -30,6 +30,14 @@ def expand(short: str) -> str:
 #: The expression, its result in the scheduler (true, false, error or compile error), and whether
 #: the API server accepts it in a new object.
 ROWS: tuple[tuple[str, str, bool], ...] = (
+    # values beyond the limits of Python's own types
+    ('timestamp("2020-01-01T01:00:00Z").getHours("+24:00") == 1', "true", True),
+    ('timestamp("2020-01-01T01:00:00Z").getDate("+99:00") == 5', "true", True),
+    ('timestamp("2020-01-01T01:00:00Z").getHours("+01:60") == 3', "true", True),
+    ('timestamp("0001-01-01T00:00:00Z").getHours("-01:00") == 23', "true", True),
+    ('timestamp("0001-01-01T00:00:00Z").getFullYear("-01:00") == 0', "true", True),
+    ('timestamp("9999-12-31T23:00:00Z").getFullYear("+2:00") == 10000', "true", True),
+    ('timestamp("9999-12-31T23:00:00Z").getDayOfWeek("+02:00") == 6', "true", True),
     # missing attributes and capacities
     ("has(@D.model)", "true", True),
     ("has(@D.nope)", "false", True),

@@ -21,23 +21,28 @@ Problem = tuple[int, str]
 _LOGIC = frozenset({"_&&_", "_||_"})
 
 
-def check(root: Node, functions: Functions, device: Mapping[str, Type]) -> list[Problem]:
+def check(
+    root: Node, functions: Functions, device: Mapping[str, Type], steps: int
+) -> list[Problem]:
     """Set the type of every node in the tree, and return the type errors.
 
-    `device` maps each field of the variable `device` to its type.
+    `device` maps each field of the variable `device` to its type. `steps` limits the work.
     """
-    checker = _Checker(functions, device)
-    checker.check(root)
-    for node in walk(root):
-        # Type parameters that no value has determined become dyn.
-        node.type = types.substitute(checker.bound, node.type, free_to_dyn=True)
+    checker = _Checker(functions, device, steps)
+    try:
+        checker.check(root)
+        for node in walk(root):
+            # Type parameters that no value has determined become dyn.
+            node.type = types.substitute(checker.bound, node.type, free_to_dyn=True)
+    except types.TooComplexError:
+        return [(-1, "too complex: its types are too large for draplugin to check")]
     return checker.problems
 
 
 class _Checker:
-    def __init__(self, functions: Functions, device: Mapping[str, Type]) -> None:
+    def __init__(self, functions: Functions, device: Mapping[str, Type], steps: int) -> None:
         self.problems: list[Problem] = []
-        self.bound: types.Bindings = {}
+        self.bound = types.Bindings(iter(range(steps)))
         self._functions = functions
         self._device = device
         # The types of the variables that macros define.
@@ -213,6 +218,8 @@ class _Checker:
         value = value or self._new_parameter()
         key = key or self._new_parameter()
         node.type = types.map_of(key, value) if node.is_map else types.list_of(value)
+        # This counts the size of the new type, before anything compares it with another type.
+        self._substitute(node.type)
 
     def _comprehension(self, node: ast.Comprehension) -> None:
         self.check(node.over)

@@ -7,7 +7,7 @@ Rules: cel-go interpreter/planner.go, attributes.go, interpretable.go and decora
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from functools import partial
 
@@ -146,7 +146,8 @@ def _value_or_error(node: Node, frame: Frame) -> Value:
     try:
         return evaluate(node, frame)
     except EvaluationError as error:
-        return error
+        # A loop can raise a stored error once for each item, and its traceback would keep growing.
+        return error.with_traceback(None)
 
 
 def _is_present(operand: Node, name: str, frame: Frame) -> bool:
@@ -170,8 +171,9 @@ def _member(operand: Node, key: Node | str, frame: Frame, *, optional: bool = Fa
             return value
         value = value.value
         optional = True
-    frame.meter.add(1)
-    member = _find(value, key if isinstance(key, str) else evaluate(key, frame), may_miss=optional)
+    index = key if isinstance(key, str) else evaluate(key, frame)
+    frame.meter.add(call_cost("_[_]", [index]))
+    member = _find(value, index, may_miss=optional)
     if member is MISSING:
         return NONE
     return Optional(member) if optional else member
@@ -316,6 +318,7 @@ def _pairs_of(node: ast.Aggregate, frame: Frame) -> list[tuple[Value, Value]]:
                 raise EvaluationError("expected an optional value")
             if not value.some:
                 if node.is_map:
+                    frame.meter.add(len(pairs) * call_cost("_==_", [key]))
                     pairs = [pair for pair in pairs if not equal(pair[0], key)]
                 continue
             value = value.value
@@ -334,12 +337,12 @@ def _loop(node: ast.Comprehension, frame: Frame) -> Value:
     return evaluate(node.result, inner)
 
 
-def _pairs(items: Value, two: bool) -> list[tuple[Value, Value]]:
+def _pairs(items: Value, two: bool) -> Iterable[tuple[Value, Value]]:
     if isinstance(items, Map):
-        return list(items.items())
+        return items.items()
     if not isinstance(items, tuple):
         raise EvaluationError(f"got '{type_name(items)}', expected iterable type")
-    return list(enumerate(items)) if two else [(item, None) for item in items]
+    return enumerate(items) if two else ((item, None) for item in items)
 
 
 # Operators that do not always evaluate all operands, or accept errors as operands.

@@ -38,9 +38,17 @@ def parse_double(text: str) -> float:
     return value
 
 
+def parse_digits(digits: str) -> int:
+    """Parse decimal digits. A number that is far beyond 64 bits is cut, but stays beyond them.
+
+    Python's `int` refuses more than 4,300 digits, even if they are leading zeros.
+    """
+    return int(digits.lstrip("0")[:30] or "0")
+
+
 def _whole(text: str) -> int:
     digits = text.removeprefix("-")
-    value = int(digits[2:], 16) if digits.startswith("0x") else int(digits)
+    value = int(digits[2:], 16) if digits.startswith("0x") else parse_digits(digits)
     return -value if text.startswith("-") else value
 
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 import copy
 from collections.abc import Callable
 from dataclasses import dataclass
+from itertools import islice
 
 from . import _ast as ast
 from ._ast import ACCUMULATOR, NOT_STRICTLY_FALSE, Aggregate, Comprehension, Ident, Literal, Node
@@ -16,6 +17,10 @@ from ._errors import ParseError
 from ._values import Value
 
 _SORT_INPUT = "@__sortBy_input__"
+_TARGET = "@target"
+# Like cel-go, `optMap` copies its target, so each further `.optMap()` doubles the tree. A target
+# with more nodes than this is bound to a variable instead, which gives the same result.
+_MAX_COPIED = 100
 
 
 @dataclass(frozen=True, slots=True)
@@ -157,6 +162,9 @@ def _bind(new: Factory, target: Node | None, args: list[Node]) -> Node | None:
 
 def _opt_flat_map(new: Factory, target: Node | None, args: list[Node]) -> Node:
     assert target is not None
+    if next(islice(ast.walk(target), _MAX_COPIED, None), None):
+        mapped = _opt_flat_map(new, Ident(_TARGET, offset=new.offset), args)
+        return new.bind(_TARGET, target, mapped)
     value = new.call("value", target=copy.deepcopy(target))
     mapped = new.bind(_name(args[0]), value, args[1])
     return new.call("_?_:_", new.call("hasValue", target=target), mapped, new.call("optional.none"))

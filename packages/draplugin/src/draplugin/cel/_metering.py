@@ -1,19 +1,23 @@
 """Limit the work of one evaluation.
 
 Every step costs one unit, and a function costs in addition what it reads or creates: one unit for
-each item of a list that it visits, and for each ten characters or copied items. The cost is checked
-before the function is called, so that no expression can occupy much memory or time. Kubernetes
-instead defines a separate cost for every function. It uses the same limit, which no practical
-selector comes near.
+each item of a list that it can visit, at any depth, and for each ten characters or copied items.
+The cost is checked before the function is called, so that no expression can occupy much memory or
+time. Kubernetes instead defines a separate cost for every function. It uses the same limit, which
+no practical selector comes near.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
+from draplugin.api._quantity import Quantity
+from draplugin.api._semver import Version
+
+from ._environment import COST_LIMIT
 from ._errors import CostExceededError
 from ._functions.formatting import Clause, parse_clauses
-from ._values import Map, Value, size
+from ._values import Map, Optional, Url, Value, size
 
 _PER_UNIT = 10
 
@@ -44,10 +48,42 @@ def _length(value: Value) -> int:
 
 
 def _visited(*args: Value) -> int:
-    return sum(
-        _length(value) if isinstance(value, (tuple, Map)) else _length(value) // _PER_UNIT
-        for value in args
-    )
+    """Return the cost of reading values completely, or any cost above the limit.
+
+    A list can contain one large value many times, so its length says nothing about that cost.
+    """
+    cost = 0
+    unread = list(args)
+    while unread and cost <= COST_LIMIT:
+        match value := unread.pop():
+            case str() | bytes():
+                cost += len(value) // _PER_UNIT
+            case tuple():
+                cost += len(value)
+                unread += value
+            case Map():
+                cost += len(value)
+                unread += (part for pair in value.items() for part in pair)
+            case Optional(inner) | Url(inner) | Version(pre=inner):
+                unread.append(inner)
+            case Quantity():
+                cost += value.unscaled.bit_length() // _PER_UNIT
+    return cost
+
+
+def _shallow(*args: Value) -> int:
+    """Return the cost of a call that passes the items of its arguments on without reading them."""
+    return sum(len(value) for value in args if isinstance(value, (tuple, Map)))
+
+
+def _compared(left: Value, right: Value) -> int:
+    """Return the cost of comparing each item of one list with each item of another."""
+    return _length(left) * _visited(right) + _visited(left)
+
+
+def _searched(text: Value, pattern: Value, *_: Value) -> int:
+    """Return the cost of a search that can compare the whole pattern at each position."""
+    return _visited(text, pattern) + _visited(text) * _length(pattern) // _PER_UNIT
 
 
 def _joined(items: Value, separator: Value = "") -> int:
@@ -69,15 +105,17 @@ def _formatted(text: Value, args: Value) -> int:
 
 _RULES: dict[str, Callable[..., int]] = {
     "_+_": lambda left, right: (_length(left) + _length(right)) // _PER_UNIT,
+    **dict.fromkeys(("size", "first", "last", "slice", "reverse", "dyn"), _shallow),
     **dict.fromkeys(
         # These compare all items with each other.
         ("distinct", "sort", "@sortByAssociatedKeys"),
-        lambda *args: 2 * max(map(_length, args)) ** 2,
+        lambda *args: 2 * _compared(args[-1], args[-1]),
     ),
-    **dict.fromkeys(
-        ("sets.contains", "sets.equivalent", "sets.intersects"),
-        lambda left, right: _length(left) * _length(right),
-    ),
+    **dict.fromkeys(("sets.contains", "sets.equivalent", "sets.intersects"), _compared),
+    **dict.fromkeys(("matches", "find", "lastIndexOf"), _searched),
+    # These can create a string for each character.
+    "findAll": lambda text, *rest: _searched(text, *rest) + _length(text),
+    "split": lambda text, *_: _length(text),
     "lists.range": lambda count: max(count, 0) if isinstance(count, int) else 0,
     "join": _joined,
     "replace": _replaced,

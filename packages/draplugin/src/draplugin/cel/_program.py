@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import re
 import sys
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
-from dataclasses import dataclass
-from functools import lru_cache
+from dataclasses import dataclass, replace
+from functools import cache, lru_cache
 from typing import Any
 
 from draplugin.api import _quantity as quantity
@@ -26,6 +27,12 @@ from ._values import Map, Value, type_name
 
 # An expression can have 250 nested levels, each of which needs several Python frames.
 _RECURSION = 25_000
+# The steps that the type checker may take for each character. Only nested types need as many.
+_STEPS_PER_CHARACTER = 50
+# Its further steps, which suffice for lists of the greatest depth.
+_SPARE_STEPS = 1_000_000
+_PLAIN = re.compile(r"[^a-z]+|@in|contains|endsWith|hasValue|lowerAscii|or|orValue|size|startsWith")
+_SURROGATE = re.compile("[\ud800-\udfff]")
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -76,7 +83,7 @@ def compile_stored(expression: str, server: Version = NEWEST) -> Selector:
 
     Raises `CompileError`. The API server has checked the length when the object was created.
     """
-    return _compile(expression, environment(stored=True, server=server))
+    return _compile(expression, environment(stored=True, server=server), _SPARE_STEPS)
 
 
 @lru_cache(maxsize=512)
@@ -88,13 +95,31 @@ def compile_new(
     Raises `CompileError` if the expression is invalid or too long, or if its cost could be too
     high. `list_attributes` is the server's feature gate DRAListTypeAttributes.
     """
-    if server >= (1, 32) and len(expression.encode()) > LENGTH_LIMIT:
+    if server >= (1, 32) and len(expression.encode(errors="replace")) > LENGTH_LIMIT:
         raise CompileError([Issue(-1, 0, f"longer than {LENGTH_LIMIT} bytes")])
     allowed = environment(stored=False, server=server, list_attributes=list_attributes)
-    selector = _compile(expression, allowed)
+    selector = _compile(expression, allowed, _SPARE_STEPS)
     if server >= (1, 32):
         _check_cost(selector)
     return selector
+
+
+def compile_plain(expression: str) -> Selector:
+    """Compile a selector whose time and memory grow only with its length.
+
+    Use this for the selectors of users that you do not trust. A plain selector has no loops and no
+    variables. It can use literals, operators, `has`, `contains`, `startsWith`, `endsWith`,
+    `lowerAscii`, `size`, `hasValue`, `or` and `orValue`. Raises `CompileError` for any other.
+    """
+    return _compile(expression, _plain_environment(), _SPARE_STEPS // 1000)
+
+
+@cache
+def _plain_environment() -> Environment:
+    env = environment(stored=True)
+    functions = {name: found for name, found in env.functions.items() if _PLAIN.fullmatch(name)}
+    macros = {key: macro for key, macro in env.macros.items() if key[0] == "has"}
+    return replace(env, functions=functions, macros=macros)
 
 
 def _check_cost(selector: Selector) -> None:
@@ -109,11 +134,14 @@ def _check_cost(selector: Selector) -> None:
         raise CompileError([Issue(-1, 0, message)])
 
 
-def _compile(expression: str, env: Environment) -> Selector:
+def _compile(expression: str, env: Environment, spare_steps: int) -> Selector:
     source = Source(expression)
+    if surrogate := _SURROGATE.search(expression):
+        _raise_problems(source, [(surrogate.start(), "invalid UTF-8")])
+    steps = spare_steps + _STEPS_PER_CHARACTER * len(expression)
     with deep_recursion():
         root = parse(source, env.macros)
-        _raise_problems(source, check(root, env.functions, env.device))
+        _raise_problems(source, check(root, env.functions, env.device, steps))
         _raise_problems(source, find_problems(root))
         if root.type != types.BOOL and root.type != env.attribute:
             message = f"must evaluate to bool or the unknown type, not {root.type}"

@@ -6,7 +6,7 @@ Rules: cel-go checker/types.go at v0.29.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 _NULLABLE = frozenset({"opaque", "struct", "any", "duration", "timestamp"})
@@ -116,14 +116,32 @@ def unwrap_optional(t: Type) -> tuple[Type, bool]:
     return t, False
 
 
-Bindings = dict[Type, Type]
+class TooComplexError(Exception):
+    """The types of an expression need more steps than the checker may take."""
+
+
+class Bindings(dict[Type, Type]):
+    """The type of each bound parameter, and the `steps` that the checker has left.
+
+    The steps need a limit because each `.map(x, {x: x})` doubles the size of a type.
+    """
+
+    def __init__(self, steps: Iterator[int]) -> None:
+        super().__init__()
+        self.steps = steps
+
+    def step(self) -> None:
+        """Count one step; raises `TooComplexError` if none is left."""
+        if next(self.steps, None) is None:
+            raise TooComplexError
 
 
 def assignable(
     bound: Bindings, expected: Sequence[Type], actual: Sequence[Type]
 ) -> Bindings | None:
     """Return bindings with which each actual type is assignable to its expected type, or None."""
-    attempt = dict(bound)
+    attempt = Bindings(bound.steps)
+    attempt.update(bound)
     return attempt if _all_assignable(attempt, expected, actual) else None
 
 
@@ -132,9 +150,10 @@ def substitute(bound: Bindings, t: Type, free_to_dyn: bool = False) -> Type:
 
     With `free_to_dyn`, unbound parameters are replaced with dyn.
     """
-    if t in bound:
-        return substitute(bound, bound[t], free_to_dyn)
+    bound.step()
     if t.kind == "param":
+        if t in bound:
+            return substitute(bound, bound[t], free_to_dyn)
         return DYN if free_to_dyn else t
     if t.params:
         return Type(
@@ -173,6 +192,7 @@ def _all_assignable(bound: Bindings, left: Sequence[Type], right: Sequence[Type]
 
 
 def _assignable(bound: Bindings, a: Type, b: Type) -> bool:
+    bound.step()
     if b.kind == "param" and _bind(bound, a, b):
         return True
     if a.kind == "param":
@@ -203,6 +223,7 @@ def _bind(bound: Bindings, t: Type, parameter: Type) -> bool:
 
 
 def _free_of(bound: Bindings, parameter: Type, within: Type) -> bool:
+    bound.step()
     if parameter == within:
         return False
     if within.kind == "param":

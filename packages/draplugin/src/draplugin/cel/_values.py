@@ -28,6 +28,7 @@ Value = object
 
 INT64 = range(-(2**63), 2**63)
 UINT64 = range(2**64)
+_MAX_SHOWN = 200  # characters
 
 
 class Uint(int):
@@ -112,11 +113,12 @@ class Map:
         """Return whether the map contains the key; the default does not count."""
         return self._entry(key) is not None
 
-    def with_entry(self, key: Value, value: Value) -> Map:
-        """Return a copy with an additional entry; raises `EvaluationError` if the key exists."""
-        if self._entry(key) is not None:
-            raise EvaluationError(f"insert failed: key {value_text(key)} already exists")
-        return Map([*self.items(), (key, value)], self.default)
+    def with_entries(self, pairs: list[tuple[Value, Value]]) -> Map:
+        """Return a copy with additional entries; raises `EvaluationError` if a key exists."""
+        for key, _ in pairs:
+            if self.has(key):
+                raise EvaluationError(f"insert failed: key {value_text(key)} already exists")
+        return Map([*self.items(), *pairs], self.default)
 
     def items(self) -> Iterator[tuple[Value, Value]]:
         """Iterate over keys and values."""
@@ -303,7 +305,7 @@ def size(value: Value) -> int | None:
 
 
 def value_text(value: Value) -> str:
-    """Format a value for an error message."""
+    """Format a value for an error message, which has to be short however large the value is."""
     if isinstance(value, bool):
         return "true" if value else "false"
-    return str(value)
+    return str(value)[:_MAX_SHOWN] if is_key(value) else f"a value of type {type_name(value)}"

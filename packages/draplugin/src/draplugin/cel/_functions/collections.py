@@ -10,7 +10,7 @@ from itertools import pairwise
 
 from .. import _values as values
 from .._errors import EvaluationError
-from .._values import NONE, Duration, Map, Optional, Uint, Value, contains
+from .._values import NONE, Duration, Optional, Uint, Value, contains
 from .arithmetic import FUNCTIONS as _ARITHMETIC
 from .library import COMPARABLE, Library
 
@@ -105,12 +105,6 @@ def _sets_contain(items: Items, part: Items) -> bool:
     return all(contains(items, item) for item in part)
 
 
-def _insert_all(target: Map, added: Map) -> Map:
-    for key, value in added.items():
-        target = target.with_entry(key, value)
-    return target
-
-
 def _is_zero(value: Value) -> bool:
     if isinstance(value, Duration):
         return value.nanos == 0
@@ -161,8 +155,12 @@ FUNCTIONS: Library = {
     "list(optional(V)).unwrapOpt() list(V)": _unwrap,
 }
 MAP_INSERT: Library = {
-    "cel.@mapInsert(map(K, V), K, V) map(K, V)": Map.with_entry,
-    "cel.@mapInsert(map(K, V), map(K, V)) map(K, V)": _insert_all,
+    "cel.@mapInsert(map(K, V), K, V) map(K, V)": lambda target, key, value: target.with_entries(
+        [(key, value)]
+    ),
+    "cel.@mapInsert(map(K, V), map(K, V)) map(K, V)": lambda target, added: target.with_entries(
+        [*added.items()]
+    ),
 }
 LISTS: Library = {
     "list(T).slice(int, int) list(T)": _slice,

@@ -9,6 +9,7 @@ from datetime import UTC, datetime, timedelta, timezone
 from types import UnionType
 
 from .._errors import EvaluationError
+from .._literals import parse_digits
 from .._types import Type
 from .._values import INT64, UINT64, Address, Duration, Timestamp, Uint, Value, type_name
 from .arithmetic import checked_int, checked_timestamp, checked_uint
@@ -16,7 +17,7 @@ from .library import COMPARABLE, Library
 
 _INTEGER = re.compile(r"[+-]?[0-9]+\Z", re.ASCII)
 _FLOAT = re.compile(
-    r"[+-]?(?:(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:e[+-]?[0-9]+)?|inf|infinity|nan)\Z",
+    r"[+-]?(?:(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)(?:e[+-]?[0-9]+)?|inf|infinity|nan)\Z",
     re.ASCII | re.IGNORECASE,
 )
 _TRUE = frozenset({"1", "t", "T", "true", "TRUE", "True"})
@@ -59,15 +60,17 @@ def is_valid(parse: Callable[..., Value]) -> Callable[..., bool]:
 
 def parse_int(text: str) -> int:
     """Parse a decimal 64-bit integer; raises `EvaluationError`."""
-    if not _INTEGER.match(text) or int(text) not in INT64:
-        raise _conversion_error(text, "int")
-    return int(text)
+    if _INTEGER.match(text):
+        sign = -1 if text.startswith("-") else 1
+        if (value := sign * parse_digits(text.lstrip("+-"))) in INT64:
+            return value
+    raise _conversion_error(text, "int")
 
 
 def _parse_uint(text: str) -> Uint:
-    if not text.isdecimal() or not text.isascii() or int(text) not in UINT64:
+    if not text.isdecimal() or not text.isascii() or parse_digits(text) not in UINT64:
         raise _conversion_error(text, "uint")
-    return Uint(int(text))
+    return Uint(parse_digits(text))
 
 
 def _parse_double(text: str) -> float:
@@ -97,8 +100,8 @@ def parse_duration(text: str) -> Duration:
         if match is None or not (match["whole"] or match["part"]):
             raise _conversion_error(text, "google.protobuf.Duration")
         unit = _UNITS[match["unit"]]
-        part = match["part"] or ""
-        total += int(match["whole"] or "0") * unit
+        part = (match["part"] or "")[:30]  # further digits are far below a nanosecond
+        total += parse_digits(match["whole"]) * unit
         total += int(part or "0") * unit // 10 ** len(part)
         offset = match.end()
     if not rest or total not in INT64:

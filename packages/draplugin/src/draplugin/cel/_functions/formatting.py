@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from .._errors import EvaluationError
+from .._literals import parse_digits
 from .._values import Duration, Map, Timestamp, Value, type_name
 from .conversions import as_text
 
@@ -50,7 +51,7 @@ def _clause(match: re.Match[str]) -> Clause:
         raise EvaluationError("could not find end of precision specifier")
     if verb not in VERBS:
         raise EvaluationError(f'unrecognized formatting clause "{verb}"')
-    return Clause(verb, None if precision is None else int(precision))
+    return Clause(verb, None if precision is None else parse_digits(precision))
 
 
 def format_string(text: str, args: tuple[Value, ...]) -> str:

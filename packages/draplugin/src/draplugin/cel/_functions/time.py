@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from datetime import UTC, datetime, timedelta, timezone, tzinfo
+from contextlib import suppress
+from datetime import UTC, datetime, timedelta
 
 from .._errors import EvaluationError
-from .._values import Duration, Timestamp
+from .._values import Duration, Timestamp, value_text
 from .library import Library
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
-_OFFSET = re.compile(r"([+-]?)(\d{2}):(\d{2})\Z", re.ASCII)
+_OFFSET = re.compile(r"([+-]?)(\d{1,3}):(\d{1,3})", re.ASCII)
+_ZONE_NAME = re.compile(r"[\w+/-]{0,64}", re.ASCII)
 _PARTS: dict[str, Callable[[datetime], int]] = {
     "getFullYear": lambda moment: moment.year,
     "getMonth": lambda moment: moment.month - 1,
@@ -33,24 +35,28 @@ _UNITS = {
 }
 
 
-def _zone(name: str) -> tzinfo:
+def _offset(zone: str, moment: datetime) -> timedelta:
+    """Return the offset from UTC that a time zone, such as "+02:00" or "CET", has at a moment."""
     # This import takes 8 ms, and hardly any selector needs it.
     from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
-    match = _OFFSET.match(name)
-    if match:
+    if match := _OFFSET.fullmatch(zone):
         span = timedelta(hours=int(match[2]), minutes=int(match[3]))
-        return timezone(-span if match[1] == "-" else span)
-    try:
-        return ZoneInfo(name) if name else UTC
-    except (ZoneInfoNotFoundError, ValueError, OSError):
-        raise EvaluationError(f"unknown time zone {name}") from None
+        return -span if match[1] == "-" else span
+    with suppress(ZoneInfoNotFoundError, ValueError, OSError):
+        if _ZONE_NAME.fullmatch(zone):
+            return moment.astimezone(ZoneInfo(zone) if zone else UTC).utcoffset() or timedelta()
+    raise EvaluationError(f"unknown time zone {value_text(zone)}")
 
 
-def _part(read: Callable[[datetime], int]) -> Callable[..., int]:
-    def part(value: Timestamp, zone: str = "UTC") -> int:
+def _part(name: str) -> Callable[..., int]:
+    def part(value: Timestamp, zone: str = "") -> int:
         moment = _EPOCH + timedelta(microseconds=value.nanos // 1000)
-        return read(moment.astimezone(_zone(zone)))
+        # An offset can lead beyond Python's years 1 to 9999. The calendar repeats after 400 years.
+        shift = {1: 400, 9999: -400}.get(moment.year, 0)
+        moment = moment.replace(year=moment.year + shift)
+        result = _PARTS[name](moment + _offset(zone, moment))
+        return result - shift if name == "getFullYear" else result
 
     return part
 
@@ -66,7 +72,7 @@ def _count(unit: int) -> Callable[[Duration], int]:
 
 
 FUNCTIONS: Library = {
-    **{f"timestamp.{name}() int": _part(read) for name, read in _PARTS.items()},
-    **{f"timestamp.{name}(string) int": _part(read) for name, read in _PARTS.items()},
+    **{f"timestamp.{name}() int": _part(name) for name in _PARTS},
+    **{f"timestamp.{name}(string) int": _part(name) for name in _PARTS},
     **{f"duration.{name}() int": _count(unit) for name, unit in _UNITS.items()},
 }

@@ -5,7 +5,7 @@ import tracemalloc
 
 import pytest
 from draplugin.kube import SECRETS
-from draplugin.kube._lists import parse_list
+from draplugin.kube._lists import parse_list, with_limited_depth
 
 from .scripted import ScriptedServer, json_reply
 
@@ -48,3 +48,17 @@ async def test_ten_large_objects_are_not_in_memory_together():
     # One parsed object takes 1.4 MiB, and each copy of the page's text 0.8 MiB.
     assert len(sizes) == 10
     assert max(sizes) < 8 * 2**20
+
+
+@pytest.mark.parametrize("levels", [99, 100, 5000])
+def test_parameters_are_cut_where_python_could_not_parse_them(levels):
+    text = '"]\\"["'
+    deep = "[" * levels + text + "]" * levels
+    parsed = json.loads(with_limited_depth(f'{{"opaque": {deep}, "b": [{text}]}}'.encode()))
+    assert parsed["b"] == [']"[']
+    assert parsed["opaque"] == json.loads("[" * 98 + '"nested too deeply"' + "]" * 98)
+
+
+def test_parameters_of_a_usual_depth_stay_as_they_are():
+    data = b'{"opaque": ' + b"[" * 98 + b'"[["' + b"]" * 98 + b"}"
+    assert with_limited_depth(data) == data

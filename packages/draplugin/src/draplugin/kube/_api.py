@@ -25,7 +25,7 @@ from draplugin.api._models import Readable, plain
 from draplugin.api._versions import GROUP, Object
 
 from ._errors import AlreadyExists, ApiError, NotConfigured, NotFound, Unavailable
-from ._lists import parse_list
+from ._lists import parse_list, with_limited_depth
 from ._resources import (
     DEVICECLASSES,
     EVENTS,
@@ -540,7 +540,7 @@ async def _events(
 ) -> AsyncIterator[tuple[str, Object]]:
     async for line in lines:
         try:
-            event = json.loads(line)
+            event = json.loads(with_limited_depth(line))
             kind = event["type"]
             obj = event["object"]
         except (ValueError, KeyError, TypeError) as error:

@@ -1,5 +1,6 @@
-"""Parses a page of a list one item at a time, so that only one whole item is in memory.
+"""Parses the JSON of objects that any user can write, with limited memory and depth.
 
+A page of a list is parsed one item at a time, so that only one whole item is in memory.
 Small JSON values take up to 25 times their size as Python objects. Ten objects of 500 KiB with many
 labels would need more than 60 MiB if they were parsed together.
 """
@@ -15,6 +16,32 @@ from draplugin.api._versions import Object
 
 _SPACE = re.compile(r"[ \t\r\n]*")
 _DECODER = json.JSONDecoder()
+# Everything up to the next bracket that is not in a string.
+_TO_BRACKET = re.compile(rb'(?:[^"\[\]{}]++|"(?:[^"\\]++|\\.)*+")*+[\[\]{}]')
+_MAX_DEPTH = 100
+
+
+def with_limited_depth(data: bytes) -> bytes:
+    """Return JSON in which a string replaces each value that is nested too deeply for Python.
+
+    The opaque parameters of a claim can have 5,000 levels, and `json` fails at about 1,000. One
+    claim of any user would then break the list and the watch of all claims.
+    """
+    if b'"opaque"' not in data:
+        return data
+    kept = bytearray()
+    start = position = depth = 0
+    while found := _TO_BRACKET.match(data, position):
+        position = found.end()
+        if data[position - 1] in b"[{":
+            depth += 1
+            if depth == _MAX_DEPTH:
+                kept += data[start : position - 1] + b'"nested too deeply"'
+        else:
+            if depth == _MAX_DEPTH:
+                start = position
+            depth -= 1
+    return bytes(kept) + data[start:]
 
 
 def parse_list(data: bytes, convert: Callable[[Object], Object]) -> Object:

@@ -21,6 +21,7 @@ from typing import Any, Protocol
 import aiohttp
 
 from ._errors import NotConfigured, Unavailable, error_from
+from ._lists import with_limited_depth
 
 Query = Sequence[tuple[str, str]]
 _JSON = "application/json"
@@ -127,7 +128,7 @@ class Transport:
                 date = parsedate_to_datetime(response.headers.get("Date", ""))
                 self.clock_offset = date.timestamp() - time.time()
             async with response:
-                return parse(await _body(response) or b"{}")
+                return parse(with_limited_depth(await _body(response) or b"{}"))
         except (aiohttp.ClientError, OSError, json.JSONDecodeError, UnicodeDecodeError) as error:
             raise _unavailable(method, path, error) from error
 

@@ -12,8 +12,10 @@ import logging
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 
+from draplugin import ClaimRef
 from draplugin.kube import Backoff
 
+from .plan.claims.faults import despite_faults
 from .plan.plan import Plan
 from .world import World
 
@@ -47,6 +49,8 @@ class Loop:
         self._measure = measure
         self._decide = decide
         self._woken = asyncio.Event()
+        # The claims that were faulty in the last pass, so that each fault is logged once.
+        self._faulty: set[ClaimRef] = set()
 
     def wake(self) -> None:
         """Make the reconcile loop run again soon, because something may have changed.
@@ -92,7 +96,11 @@ class Loop:
         A pass reads the current state, computes the necessary changes, and starts to apply them.
         """
         world = self._observe()
-        decided = self._decide(world)
+        decided, faults = despite_faults(self._decide, world)
+        for claim in faults.keys() - self._faulty:
+            message = "claim %s causes an error, so it gets no guests, rumble, lights or axes"
+            _log.error(message, claim, exc_info=faults[claim])
+        self._faulty = set(faults)
         delays = [RESYNC]
         due = self._act(decided)
         if due is not None:

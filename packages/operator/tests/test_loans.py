@@ -215,10 +215,10 @@ REFUSED = {
     "the class excludes it": (of_class("false"), "NotSelected", "DeviceClass pads excludes"),
     "the class is gone": ({"policies": replace(LISTED, classes={})}, "NotSelected", "not exist"),
     "a selector fails": (asking(f"{ATTRIBUTES}.gpu"), "NotSelected", "fails"),
-    "a selector is invalid": (asking("("), "NotSelected", "fails"),
-    "a selector is too costly": (asking(EXPONENTIAL), "NotSelected", "too costly"),
+    "a selector is invalid": (asking("("), "NotSelected", "does not evaluate"),
+    "a selector has a loop": (asking(EXPONENTIAL), "NotSelected", "has a loop"),
     "there are too many selectors": (
-        asking(*(f"{n} >= 0" for n in range(60))), "NotSelected", "Together"
+        asking(*(f"{n} >= 0" for n in range(110))), "NotSelected", "Together"
     ),
     "off without a toleration": (OFF | asking(tolerations=()), "Tainted", "Switch it on"),
     "off in a cluster without taints": (
@@ -228,7 +228,7 @@ REFUSED = {
     "a rule for the driver": (rules({"driver": names.DRIVER}), "Tainted", "Rule broken"),
     "a rule for the device": (rules({"pool": "node-1", "device": PAD.dashes}), "Tainted", ""),
     "a rule for the class": (rules({"deviceClassName": "pads"}), "Tainted", ""),
-    "a rule that is too costly": (rules(cel(EXPONENTIAL)), "Tainted", ""),
+    "a rule with a loop": (rules(cel(EXPONENTIAL)), "Tainted", "may give"),
     "a rule without a selector in 1.36": (rules(None, kubernetes=(1, 36)), "Tainted", ""),
     "a rule that evicts": (rules({}, "NoExecute"), "Tainted", ""),
     "a toleration has run out": (

@@ -6,7 +6,7 @@ import sys
 import pytest
 from bluetooth_operator.plan.claims import selectors
 from bluetooth_operator.plan.claims.selectors import Matcher, Outcome
-from draplugin import Device, cel
+from draplugin import Device
 
 from .test_loans import ATTRIBUTES, EXPONENTIAL
 
@@ -16,14 +16,26 @@ OUTCOMES = {
         f'{ATTRIBUTES}.name == "Red" && {ATTRIBUTES}.connected && {ATTRIBUTES}.classOfDevice > 0',
         Outcome.MATCHES,
     ),
-    "a short loop": (f'["Blue", "Red"].exists(n, n == {ATTRIBUTES}.name)', Outcome.MATCHES),
-    "a long list": (f"{ATTRIBUTES}.name in {[str(n) for n in range(100)]}", Outcome.EXCLUDES),
+    "each function": (
+        (
+            f'{ATTRIBUTES}.?icon.or({ATTRIBUTES}.?name).orValue("").lowerAscii().startsWith("r")'
+            f' && {ATTRIBUTES}.name.endsWith("d") && {ATTRIBUTES}.name.contains("e")'
+            f" && size({ATTRIBUTES}.name) == 3 && {ATTRIBUTES}.?name.hasValue()"
+        ),
+        Outcome.MATCHES,
+    ),
+    "a long list": (f"{ATTRIBUTES}.name in {[str(n) for n in range(400)]}", Outcome.EXCLUDES),
+    "many comparisons": ("&&".join(["1<2"] * 100), Outcome.MATCHES),
     "no boolean": (f"{ATTRIBUTES}.name", Outcome.FAILS),
-    "types that double": (EXPONENTIAL, Outcome.TOO_COSTLY),
-    "deep lists": ("[" * 200 + "]" * 200 + " == []", Outcome.TOO_COSTLY),
-    "a huge list": ("lists.range(900000).size() > 0", Outcome.TOO_COSTLY),
-    "nested loops": ("lists.range(99).all(a, lists.range(99).all(b, true))", Outcome.TOO_COSTLY),
-    "an ignored limit": ("lists.range(9000).all(a, true) || true", Outcome.TOO_COSTLY),
+    "too long": ("true" + " " * 4000, Outcome.TOO_LONG),
+    "a short loop": (f'["Blue", "Red"].exists(n, n == {ATTRIBUTES}.name)', Outcome.UNSUPPORTED),
+    "a variable": ("cel.bind(a, true, a)", Outcome.UNSUPPORTED),
+    "a regular expression": (f'{ATTRIBUTES}.name.matches("^R.d")', Outcome.UNSUPPORTED),
+    "a time zone": ('timestamp(0).getHours("+24:00") >= 0', Outcome.UNSUPPORTED),
+    "a text that grows": ('"aa".replace("a", "bb") != ""', Outcome.UNSUPPORTED),
+    "types that double": (EXPONENTIAL, Outcome.UNSUPPORTED),
+    "deep lists": ("[" * 200 + "]" * 200 + " == []", Outcome.UNSUPPORTED),
+    "a huge list": ("lists.range(900000).size() > 0 || true", Outcome.UNSUPPORTED),
 }
 
 
@@ -44,13 +56,6 @@ def evaluated(monkeypatch):
 @pytest.mark.parametrize(("expression", "outcome"), OUTCOMES.values(), ids=OUTCOMES)
 def test_the_outcome_of_a_selector(expression, outcome):
     assert Matcher(PAD, 1).outcome([expression]) is outcome
-    assert sys.getprofile() is None
-    assert cel.compile_stored.cache_info().currsize == 0, "a syntax tree stays in memory"
-
-
-def test_a_regular_expression_matches_nothing_in_an_image_without_re2(monkeypatch, evaluated):
-    monkeypatch.setitem(sys.modules, "re2", None)
-    assert Matcher(PAD, 1).outcome([f'{ATTRIBUTES}.name.matches("^R.d")']) is Outcome.UNSUPPORTED
 
 
 def test_a_selector_is_evaluated_again_only_if_the_device_has_changed(evaluated):
@@ -64,7 +69,7 @@ def test_with_many_devices_each_gets_less_work_whatever_the_cache_contains(evalu
     expressions = [f"{number} >= 0" for number in range(10)]
     alone, among_many = Matcher(PAD, 1), Matcher(PAD, 250)
     assert (alone.outcome(expressions), alone.has_skipped) == (Outcome.MATCHES, False)
-    assert (among_many.outcome(expressions), among_many.has_skipped) == (Outcome.TOO_COSTLY, True)
+    assert (among_many.outcome(expressions), among_many.has_skipped) == (Outcome.TOO_LONG, True)
 
 
 def test_the_cache_has_a_limit(evaluated, monkeypatch):

@@ -41,9 +41,9 @@ def request_of(allocation: Allocation) -> str:
 
 
 def named_requests(claim: Claim, annotation: str) -> list[str]:
-    """Return the names of the requests that an annotation of a claim lists."""
+    """Return the names of the requests that an annotation of a claim lists, each once."""
     annotations = claim.resource_claim.metadata.annotations if claim.resource_claim else {}
-    return annotations.get(annotation, "").replace(",", " ").split()
+    return list(dict.fromkeys(annotations.get(annotation, "").replace(",", " ").split()))
 
 
 def alternatives_of(claim: Claim, request: str) -> list[RequestSpec]:

@@ -33,7 +33,7 @@ def with_vacant_players(
 
     `gamepads` has the input node with the buttons and sticks of each gamepad of the claim.
     """
-    for request in dict.fromkeys(named_requests(claim, names.KEEP_ROOM_ANNOTATION)):
+    for request in named_requests(claim, names.KEEP_ROOM_ANNOTATION):
         hosts = [
             record
             for record in records

@@ -44,7 +44,7 @@ class DevicePolicies:
 def selectors_of(spec: Object) -> tuple[str, ...]:
     """Return the CEL expressions of a DeviceClass's spec, or of a rule's deviceSelector.
 
-    A selector of an unknown type becomes an empty expression, which fails for every device.
+    A selector of an unknown type becomes an empty expression, which the operator cannot evaluate.
     """
     return tuple(
         selector.get("cel", {}).get("expression", "") for selector in spec.get("selectors") or ()

@@ -71,12 +71,19 @@ def _taints(
 ) -> Iterator[Refusal]:
     """Yield a refusal for each taint of a device that an alternative does not tolerate."""
     for rule in world.policies.rules:
-        if _forbids(world, option, rule.taint) and _selects(world, rule, device, matcher):
-            message = (
-                f"The DeviceTaintRule {rule.name} gives the gamepad the taint {rule.taint.key},"
-                f" which claim {host.claim} does not tolerate. Ask an administrator about it."
-            )
-            yield Refusal(Reason.TAINTED, message)
+        if not _forbids(world, option, rule.taint):
+            continue
+        outcome = _outcome_of(world, rule, device, matcher)
+        if outcome in (Outcome.EXCLUDES, Outcome.FAILS):
+            continue
+        is_certain = outcome is Outcome.MATCHES
+        message = (
+            f"The DeviceTaintRule {rule.name} {'gives' if is_certain else 'may give'} the gamepad"
+            f" the taint {rule.taint.key}, which claim {host.claim} does not tolerate."
+        )
+        if not is_certain:
+            message += f" A selector of that rule {outcome.value}."
+        yield Refusal(Reason.TAINTED, f"{message} Ask an administrator about it.")
     for taint in device.taints:
         # Every gamepad has this taint while the relay restarts, which must not end a loan. Its
         # lasting causes, such as a block, are checked in `loans`.
@@ -105,16 +112,16 @@ def _forbids(world: World, option: GuestOption, taint: Taint) -> bool:
     return not limits or world.has_reached(added + min(limit or 0 for limit in limits))
 
 
-def _selects(world: World, rule: TaintRule, device: Device, matcher: Matcher) -> bool:
-    """Return whether a rule taints a device. It does if the operator cannot evaluate the rule.
+def _outcome_of(world: World, rule: TaintRule, device: Device, matcher: Matcher) -> Outcome:
+    """Return whether a rule selects a device. The scheduler ignores a rule whose selector fails.
 
     The source is `applyPatches` in k8s.io/dynamic-resource-allocation/resourceslice/tracker. Before
     Kubernetes 1.37, it applies a rule without a selector to all devices.
     """
     if not rule.has_selector:
-        return world.kubernetes is None or world.kubernetes < (1, 37)
+        selects_all = world.kubernetes is None or world.kubernetes < (1, 37)
+        return Outcome.MATCHES if selects_all else Outcome.EXCLUDES
     classes = world.policies.classes or {}
     if rule.device not in ("", device.name) or rule.device_class not in ("", *classes):
-        return False
-    outcome = matcher.outcome((*classes.get(rule.device_class, ()), *rule.selectors))
-    return outcome not in (Outcome.EXCLUDES, Outcome.FAILS)
+        return Outcome.EXCLUDES
+    return matcher.outcome((*classes.get(rule.device_class, ()), *rule.selectors))

@@ -161,9 +161,9 @@ spec:
                   maxLength: 63
                   description: >-
                     The name of the only namespace whose pods may get the device. If it is not set,
-                    a pod of any namespace may. A running pod of another namespace gets no more
-                    input from the device. The ResourceSlice publishes the value as the attribute
-                    reservedFor.
+                    a pod of any namespace may, unless status.reservation is set. A running pod of
+                    another namespace gets no more input from the device. The ResourceSlice
+                    publishes the value as the attribute reservedFor.
                   x-kubernetes-validations:
                     - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                       message: >-
@@ -329,6 +329,23 @@ spec:
                     The time at which the last claim of a gamepad ended. It is not set while a claim
                     has the gamepad. For a minute after this time, the gamepad is not lent as a
                     guest.
+                reservation:
+                  type: object
+                  description: >-
+                    Set while the operator keeps a keyboard for one namespace, because a claim with
+                    the annotation bluetooth.liken.sh/reserve has it, or had it within the last ten
+                    minutes. It has the same effect as spec.reservedFor, and ends if that is set.
+                  properties:
+                    namespace:
+                      type: string
+                      maxLength: 63
+                      description: The only namespace whose pods may get the keyboard.
+                    until:
+                      type: string
+                      format: date-time
+                      description: >-
+                        The time at which the reservation lapses. It is not set while such a claim
+                        has the keyboard.
                 guest:
                   type: object
                   description: >-

@@ -8,13 +8,17 @@ import pytest
 from bluetooth_operator.act.api import pod_events
 from bluetooth_operator.act.kubelet.claim_refusals import refuse_unusable
 from bluetooth_operator.claims.parameters import Parameters
+from bluetooth_operator.claims.prepared import prepared_controllers
+from bluetooth_operator.kinds.conditions import rfc3339
+from bluetooth_operator.kinds.peripheral import Reservation
 from bluetooth_operator.kinds.resource_claim import allocated_claim
 from bluetooth_operator.plan.actions import WriteStatus
 from bluetooth_operator.plan.claims.player_groups import player_groups
 from bluetooth_operator.plan.claims.readers import PodWarning
 from bluetooth_operator.plan.plan import plan
 from bluezclient import Address
-from draplugin import Allocation, Claim, Refused
+from draplugin import Allocation, Claim, PreparedClaim, Refused
+from draplugin.api import read
 from inputid.codes import EV_KEY, KEY_1, KEY_A, KEY_ENTER, KEY_M, KEY_Q, KEY_UP
 
 from .conftest import PAD, PAD_NODE, REMOTE_NODE, Build
@@ -43,21 +47,24 @@ WITHOUT_LETTERS = {
 }
 
 
-def world_with(nodes=(KEYBOARD,), *, readers=(), parameters=None, **spec):
-    """A pod runs in each namespace of `readers`."""
+def world_with(
+    nodes=(KEYBOARD,), *, readers=(), parameters=None, asking=(), reservation=None, **spec
+):
+    """A pod runs in each namespace of `readers`. The claims of `asking` want a reservation."""
     mirrors = [build.mirror(node, 7 + index) for index, node in enumerate(nodes)]
     claims = [build.claim(f"of-{name}", parameters, mirrors) for name in readers]
     prepared = tuple(
-        replace(claimed, claim=replace(claimed.claim, namespace=name))
+        replace(claimed, claim=replace(claimed.claim, namespace=name), reserves=name in asking)
         for claimed, name in zip(claims, readers, strict=True)
     )
     raws = (pods.allocated_claim(claimed.claim, PAD) for claimed in prepared)
+    peripheral = build.peripheral_object(**spec)
+    if reservation is not None:
+        peripheral["status"] = {"reservation": reservation}
     return build.world(
         device=build.pad(),
         relay=build.observed(*mirrors),
-        cluster=build.cluster(
-            peripherals=[build.peripheral_object(**spec)], bonds=[build.stored(*nodes)]
-        ),
+        cluster=build.cluster(peripherals=[peripheral], bonds=[build.stored(*nodes)]),
         prepared=prepared,
         allocated=tuple(allocated_claim(raw, "node-1") for raw in raws),
     )
@@ -158,6 +165,97 @@ def test_nobody_reads_a_reserved_device_while_another_namespace_has_its_files(re
     warnings = plan(world).pod_warnings
     assert {warning.pod for warning in warnings} == {f"{name}/player" for name in readers}
     assert all("have it: games/claim-of-games." in warning.note for warning in warnings)
+
+
+@pytest.mark.parametrize(
+    ("setup", "reason"),
+    [
+        ({"readers": ["desk", "games"], "reservedFor": "desk"}, "InputWithheld"),
+        ({"readers": ["games"], "sharedWithNode": True}, "InputWithheld"),
+        ({"readers": ["desk"], "reservedFor": "desk"}, "Ready"),
+        ({"sharedWithNode": True}, "Ready"),
+    ],
+)
+def test_the_condition_ready_says_whether_input_is_withheld_from_a_pod(setup, reason):
+    ready = status(world_with(**setup)).conditions[0]
+    assert (ready.type, ready.status, ready.reason) == ("Ready", "True", reason)
+
+
+def desk(seconds=None):
+    """Return a reservation for the namespace desk that lapses in so many seconds."""
+    return {"namespace": "desk"} | (
+        {} if seconds is None else {"until": rfc3339(build.now + seconds)}
+    )
+
+
+ASKS = {"readers": ["desk"], "asking": ["desk"]}
+# The node -> `status.reservation`, and the namespace whose pods alone get the device.
+RESERVATIONS = {
+    "a claim asks": (ASKS, desk(), "desk"),
+    "a plain claim": ({"readers": ["desk"]}, None, ""),
+    "a remote with a letter": (ASKS | {"nodes": WITH_LETTERS["remote with one letter"]}, desk(), "desk"),
+    "a remote without letters": (ASKS | {"nodes": WITHOUT_LETTERS["remote with digits"]}, None, ""),
+    "a gamepad that declares letters": (ASKS | {"nodes": WITH_LETTERS["gamepad with letters"]}, None, ""),
+    "another namespace watches": (ASKS | {"readers": ["desk", "games"]}, None, ""),
+    "the claim has ended": ({"reservation": desk()}, desk(600), "desk"),
+    "its last second": ({"reservation": desk(1)}, desk(1), "desk"),
+    "it has lapsed": ({"reservation": desk(0)}, None, ""),
+    "the claim is back": (ASKS | {"reservation": desk(1)}, desk(), "desk"),
+    "a plain claim does not prolong it": ({"readers": ["desk"], "reservation": desk(1)}, desk(1), "desk"),
+    "another namespace has it already": ({"readers": ["games"], "reservation": desk(1)}, None, ""),
+    "the clock was set back": ({"reservation": desk(86400)}, desk(600), "desk"),
+    "a damaged end": ({"reservation": desk() | {"until": "soon"}}, desk(600), "desk"),
+    "no namespace": ({"reservation": {}}, None, ""),
+    "a handover": ({"reservation": desk(1), "reservedFor": "work"}, None, "work"),
+    "the spec names the same namespace": (ASKS | {"reservedFor": "desk"}, None, "desk"),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("setup", "expected", "owner"), RESERVATIONS.values(), ids=RESERVATIONS)
+def test_the_operator_reserves_a_keyboard_for_a_claim_that_asks(setup, expected, owner):
+    world = world_with(**setup)
+    planned = plan(world)
+    assert status(world).reservation == (expected and Reservation(**expected))
+    assert planned.devices[0].attributes.get("reservedFor", "") == owner
+    assert refusal(world, claim_of("games")).startswith("Reserved: ") == bool(owner)
+    assert refusal(world, claim_of(owner or "desk")) == ""
+    assert not planned.pod_warnings
+
+
+def test_the_spec_takes_a_keyboard_from_the_claim_that_has_reserved_it():
+    world = world_with(**ASKS, reservation=desk(), reservedFor="work")
+    assert (status(world).reservation, forwarded(world)) == (None, False)
+
+
+def test_the_operator_wakes_up_when_a_reservation_lapses():
+    world = world_with(reservation=desk(7))
+    assert plan(world).next_deadline == build.now + 7
+    assert f"desk until {desk(7)['until']}." in refusal(world, claim_of("games"))
+
+
+@pytest.mark.parametrize(
+    ("requests", "admin_access", "reserves", "warns"),
+    [
+        ("keys", False, True, False),
+        ("mouse, keys", False, True, False),
+        ("mouse", False, False, False),
+        ("key", False, False, True),
+        ("keys", True, False, False),
+    ],
+)
+async def test_the_record_says_whether_a_claim_reserves(requests, admin_access, reserves, warns):
+    asked = [{"name": name, "exactly": {"deviceClassName": "any"}} for name in ("keys", "mouse")]
+    whole = {
+        "apiVersion": "resource.k8s.io/v1",
+        "kind": "ResourceClaim",
+        "metadata": {"annotations": {"bluetooth.liken.sh/reserve": requests}},
+        "spec": {"devices": {"requests": asked}},
+    }
+    claim = replace(claim_of("desk", admin_access=admin_access), resource_claim=read(whole))
+    warn = AsyncMock()
+    devices = await controller_handler(world_with, warn=warn).prepare(claim)
+    (record,) = prepared_controllers([PreparedClaim(claim.ref, tuple(devices))])
+    assert (record.reserves, warn.called) == (reserves, warns)
 
 
 def test_another_namespace_loses_the_hidraw_device_and_the_rumble_too():

@@ -118,6 +118,12 @@ async def test_a_reserved_keyboard_reaches_only_its_namespace(stage, product, no
 
         await set_spec(other, reservedFor=desk)
         await wait_for_event(other, pod, "InputWithheld", f"reserved for the namespace {desk}")
+        await other.wait_for(
+            "withheld",
+            PERIPHERALS,
+            other.name,
+            lambda found: condition(found, "Ready").get("reason") == "InputWithheld",
+        )
         await other.controller.tap(other.model.button)
         # The link keeps the order, so the first press has passed when the keyboard sleeps.
         await other.sleep()
@@ -127,7 +133,13 @@ async def test_a_reserved_keyboard_reaches_only_its_namespace(stage, product, no
         assert other.button_values() == [1, 0] * 2, "only the first and the last press"
         await other.end_pod()
 
-        await set_spec(other, reservedFor=desk)
+        # From here on, the keyboard is reserved only because a claim has asked for that.
+        asking = owner.claim_manifest()
+        (request,) = asking["spec"]["devices"]["requests"]
+        asking["metadata"]["annotations"] = {f"{DOMAIN}/reserve": request["name"]}
+        await start_reader(owner, asking)
+        await owner.press()
+        await owner.end_pod()
         await other.wait_for_device("reserved", lambda found: "reservedFor" in found["attributes"])
         for name, admin_access in (("plain", False), ("watcher", True)):
             refused = await create_pod(other, name, admin_access=admin_access)
@@ -141,7 +153,7 @@ async def test_a_reserved_keyboard_reaches_only_its_namespace(stage, product, no
                 await create_pod(other, "waiting")
                 await wait_until_unschedulable(other, "waiting")
             for _ in range(2):  # a restart, during which the other namespace's pod waits
-                await start_reader(owner, owner.claim_manifest())
+                await start_reader(owner, asking)
                 await owner.press()
                 await owner.end_pod()
         finally:

@@ -12,6 +12,7 @@ from bluetooth_operator import names
 from bluetooth_operator.act.api import node_events
 from bluetooth_operator.kinds.reasons import Reason
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
+from bluetooth_operator.plan.claims import readers
 from draplugin import ClaimRef
 from draplugin.kube import PODS, RESOURCECLAIMS, RESOURCESLICES, SECRETS, Object
 from draplugin.testing._kubelet import PrepareFailed
@@ -19,7 +20,8 @@ from draplugin.testing._kubelet import PrepareFailed
 from harness.cluster.kubectl import Kubectl
 from harness.waiting import until
 
-from .conftest import NODE, PAD, RADIO, System
+from . import conftest
+from .conftest import KEYS_NODE, NODE, PAD, RADIO, System
 
 pytestmark = [pytest.mark.api, pytest.mark.quick]
 
@@ -103,12 +105,16 @@ async def prepare(
     name: str = PAD.dashes,
     devices: Mapping[str, Any] = JOYSTICK,
     of_classes: Sequence[Object] = (),
+    annotations: Mapping[str, str] | None = None,
 ) -> ClaimRef:
     """Allocate a device to a new claim, as the scheduler does, and let the kubelet prepare it.
 
     `of_classes` are the parameters that the scheduler has copied from the classes.
     """
     claim, pod = await create_claim(system, devices)
+    if annotations:
+        patch = {"metadata": {"annotations": annotations}}
+        await system.api.patch(RESOURCECLAIMS, "pad", patch, system.namespace)
     device = {"driver": names.DRIVER, "pool": NODE, "device": name, "request": "controller"}
     config = [{"source": "FromClass", **item} for item in of_classes]
     config += [{"source": "FromClaim", **item} for item in devices.get("config", ())]
@@ -249,6 +255,39 @@ async def test_a_restarted_operator_finds_everything_as_it_was(system: System) -
     await delivered(system, ALL)
     await taints(system)
     assert await system.api.get(PERIPHERALS, PAD.dashes) == before
+
+
+async def test_a_keyboard_stays_reserved_over_restarts_until_its_time_is_up(
+    system: System, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def reservation(*members: str) -> Object:
+        def has_members(found: Object) -> bool:
+            return found["status"].get("reservation", {}).keys() == set(members)
+
+        def is_published(found: Object) -> bool:
+            attribute = found["spec"]["devices"][0]["attributes"].get("reservedFor")
+            return bool(attribute == ({"string": system.namespace} if members else None))
+
+        await system.wait_for(RESOURCESLICES, f"{NODE}-{names.DRIVER}", is_published)
+        return await system.wait_for(PERIPHERALS, PAD.dashes, has_members)
+
+    monkeypatch.setattr(conftest, "PAD_NODE", KEYS_NODE)
+    system.start()
+    await pair(system)
+    asks = {names.RESERVE_ANNOTATION: "controller"}
+    claim = await prepare(system, devices={"requests": JOYSTICK["requests"]}, annotations=asks)
+    await reservation("namespace")
+    await system.kubelet.unprepare(names.DRIVER, claim)
+    await system.stop()
+    system.start()
+    assert "reservedFor" not in (await reservation("namespace", "until"))["spec"]
+    secret = await system.api.get(SECRETS, f"bluetooth-bond-{PAD.dashes}", system.config.namespace)
+    assert names.RESERVED_ANNOTATION not in secret["metadata"]["annotations"]
+
+    await system.stop()
+    monkeypatch.setattr(readers, "RESERVATION_SECONDS", 0)
+    system.start()
+    await reservation()
 
 
 async def test_a_window_that_is_open_at_the_end_of_the_operator_is_opened_again(

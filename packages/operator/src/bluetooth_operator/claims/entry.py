@@ -10,6 +10,7 @@ from uinputrelay import HidrawState, NodeState
 
 from .delivery import Delivery, delivery, joysticks
 from .prepared import (
+    RESERVE,
     PreparedController,
     discovery_record,
     guest_record,
@@ -50,6 +51,8 @@ def entry(
         **place_record(claimed.place, claimed.numbered_folder, claimed.group, claimed.js_number),
         **guest_record(claimed.guest_options),
     }
+    if claimed.reserves:
+        annotations[RESERVE] = "true"
     records = {}
     for player in claimed.vacant:
         gamepad = joysticks(vacant_mirrors.get(player.address, ()), kind)

@@ -86,10 +86,11 @@ def why_no_guests(
 
 
 def unknown_requests(claim: Claim) -> Iterator[str]:
-    """Yield a message for each name in the annotations for guests that has no effect."""
+    """Yield a message for each name in the annotations of a claim that has no effect."""
+    for annotation in (names.GUESTS_ANNOTATION, names.RESERVE_ANNOTATION):
+        if not all(alternatives_of(claim, name) for name in named_requests(claim, annotation)):
+            yield f"The annotation {annotation} names a request that the claim lacks."
     with_guests = named_requests(claim, names.GUESTS_ANNOTATION)
-    if not all(alternatives_of(claim, request) for request in with_guests):
-        yield f"The annotation {names.GUESTS_ANNOTATION} names a request that the claim lacks."
     if not set(named_requests(claim, names.KEEP_ROOM_ANNOTATION)).issubset(with_guests):
         yield (
             f"The annotation {names.KEEP_ROOM_ANNOTATION} has an effect only on the requests that"

@@ -50,6 +50,8 @@ JS_NUMBER = "js-number"
 # These exist only for a gamepad whose player a guest may take, and for the model of vacant players.
 GUEST_OPTIONS = "guest-options"
 VACANT = "vacant"
+# This one exists only if the claim asks the operator to reserve the controller.
+RESERVE = "reserve"
 _FORMAT = "format"
 _DEMAND = "demand"
 
@@ -115,6 +117,8 @@ class PreparedController:
     vacant: tuple[PreparedController, ...] = ()
     # For a vacant player, the controller that its mirror copies.
     model: Address | None = None
+    # Whether the controller is to be reserved for the claim's namespace if it is a keyboard.
+    reserves: bool = False
 
     @property
     def player(self) -> int | None:
@@ -325,6 +329,7 @@ def _read(claim: ClaimRef, device: Prepared) -> PreparedController | None:
         js_number,
         options,
         vacant,
+        reserves=RESERVE in device.annotations,
     )
 
 

@@ -54,6 +54,15 @@ class GuestStatus:
     pods: tuple[str, ...] = ()
 
 
+@dataclass(frozen=True, slots=True)
+class Reservation:
+    """The namespace for which the operator has reserved a keyboard at the request of a claim."""
+
+    namespace: str = ""
+    # When the reservation lapses; empty while such a claim has the keyboard.
+    until: str = ""
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PeripheralStatus:
     """The status of a Peripheral, which the operator writes.
@@ -76,6 +85,7 @@ class PeripheralStatus:
     claims: tuple[str, ...] = ()
     pods: tuple[str, ...] = ()
     released_at: str = renamed("releasedAt", "")
+    reservation: Reservation | None = None
     guest: GuestStatus | None = None
     player: int | None = None
     possible_players: tuple[int, ...] = renamed("possiblePlayers", ())

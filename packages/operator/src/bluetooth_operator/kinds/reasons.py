@@ -63,6 +63,7 @@ class Reason(StrEnum):
     RELAY_ERROR = "RelayError"
     TOO_MANY_DEVICES = "TooManyDevices"
     NODE_MOVED = "NodeMoved"
+    INPUT_WITHHELD = "InputWithheld"
     CONNECTION_FAILED = "ConnectionFailed"
     NOT_TRUSTED = "NotTrusted"
     UNPAIRING = "Unpairing"

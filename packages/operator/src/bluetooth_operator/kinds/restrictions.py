@@ -3,6 +3,9 @@
 A user sets them in the Peripheral, and the operator repeats them in annotations of the bond's
 Secret. A key can outlast its Peripheral, for example if the CRDs are deleted. Without the
 annotations, a keyboard on which somebody types passwords would then be free for any pod.
+
+The operator's own reservation, `status.reservation`, is not among them. The annotations become the
+spec of a new Peripheral, so a tenant's claim would otherwise get a reservation that never lapses.
 """
 
 from __future__ import annotations

@@ -34,7 +34,7 @@ from .claims.eviction_after_device_change import HOW_TO_RESTART, reason_to_evict
 from .claims.guest_status import guest_condition, guest_status
 from .claims.input_ready import input_ready
 from .claims.player_numbers import player_of, seats_by_player
-from .claims.readers import reserved_for, why_withheld
+from .claims.readers import reservation, reserved_for, why_withheld
 from .claims.releases import released_at
 from .claims.tolerations import has_expired
 from .controllers.battery import battery, last_battery, recorded_battery
@@ -214,6 +214,7 @@ def _base_status(world: World, peripheral: Peripheral, controller: Controller) -
         claims=claims,
         pods=_pods(world, peripheral, claims),
         released_at=rfc3339(released) if released and is_gamepad(world, controller.address) else "",
+        reservation=reservation(world, controller.address),
         guest=guest_status(world, peripheral),
         player=player_of(world, controller.address),
         possible_players=tuple(sorted(seats_by_player(world, controller.address))),
@@ -310,6 +311,9 @@ def _ready(
         return condition("Ready", False, Reason.NODE_MOVED, why)
     if fault := _radio_fault(world, controller):
         return condition("Ready", False, *fault)
+    # The device itself is usable, so a pod that may read it can claim it when it is free.
+    if world.claims_on(controller.address) and (why := why_withheld(world, controller.address)):
+        return condition("Ready", True, Reason.INPUT_WITHHELD, why)
     return condition("Ready", True, Reason.READY, _when_claimable(world, controller))
 
 

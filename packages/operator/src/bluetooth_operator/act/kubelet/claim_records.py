@@ -10,7 +10,7 @@ from ... import names
 from ...claims.by_request_folders import folder_of, numbered_folder_of
 from ...claims.delivery import joysticks
 from ...claims.exchange import takes_part
-from ...claims.guests import guest_options
+from ...claims.guests import guest_options, named_requests, request_of
 from ...claims.parameters import JS0
 from ...claims.players import js_number_of, parameters_of, place_of
 from ...claims.prepared import PreparedController
@@ -57,6 +57,7 @@ def _record(world: World, claim: Claim, allocation: Allocation) -> PreparedContr
     parameters = parameters_of(claim, allocation)
     facts = world.mirrors(address), input_kind_of(world, address)
     options = guest_options(claim, allocation, *facts)
+    asks_to_reserve = request_of(allocation) in named_requests(claim, names.RESERVE_ANNOTATION)
     js_number = None
     if JS0 in parameters.discovery:
         js_number = js_number_of(claim, allocation, gamepads_of(world, claim))
@@ -71,4 +72,6 @@ def _record(world: World, claim: Claim, allocation: Allocation) -> PreparedContr
         group=allocation.request if options or takes_part(parameters, *facts) else "",
         js_number=js_number,
         guest_options=options,
+        # A watcher must not keep the keyboard from the programs that it is there to watch.
+        reserves=asks_to_reserve and not allocation.admin_access,
     )

@@ -10,6 +10,7 @@ The module also reads the Adapters and Peripherals, because a backup contains th
 
 from __future__ import annotations
 
+import base64
 import json
 import re
 from dataclasses import dataclass, field
@@ -147,7 +148,7 @@ def restrictions(peripheral: Object | None, secret: Object | None) -> Object:
     """
     annotations = marks(secret, "annotations") if secret else {}
     spec: Object = {
-        "trusted": annotations.get(BLOCKED) != "true",
+        "trusted": not (secret and _records_block(secret)),
         "sharedWithNode": annotations.get(SHARED) == "true",
         RESERVED_FOR: annotations.get(RESERVED),
     }
@@ -155,6 +156,17 @@ def restrictions(peripheral: Object | None, secret: Object | None) -> Object:
         spec = peripheral.get("spec") or {}
     block: Object = {"trusted": False} if spec.get("trusted") is False else {}
     return block | {name: spec[name] for name in ("sharedWithNode", RESERVED_FOR) if spec.get(name)}
+
+
+def _records_block(secret: Object) -> bool:
+    """Return whether a bond's Secret says that its device is blocked."""
+    if (mark := marks(secret, "annotations").get(BLOCKED)) is not None:
+        return mark == "true"
+    # In a Secret without the annotation, only bluetoothd's own file shows the block.
+    try:
+        return b"\nBlocked=true" in base64.b64decode((secret.get("data") or {}).get("info") or "")
+    except ValueError:
+        return False
 
 
 def is_blocked(peripheral: Object | None, secret: Object | None) -> bool:
@@ -181,7 +193,7 @@ def restriction_patch(secret: Object, spec: Object) -> Object:
         SHARED: "true" if spec.get("sharedWithNode") else None,
         RESERVED: spec.get(RESERVED_FOR) or None,
     }
-    # A missing annotation does not become "false", because bluetoothd's own file may show a block.
+    # A missing annotation does not become "false", because an encrypted file may show a block.
     if (blocks := spec.get("trusted") is False) != is_blocked(None, secret):
         annotations[BLOCKED] = str(blocks).lower()
     metadata = {"name": secret["metadata"]["name"], "annotations": annotations}

@@ -1,4 +1,4 @@
-"""`use` and `switch` reserve keyboards and hand them over, with the real scheduler and rights."""
+"""`use` asks to reserve keyboards, and hands them over like `switch`, with the real scheduler."""
 
 import json
 import re
@@ -24,9 +24,19 @@ def spec_of(room):
 
 
 def publish(room, **attributes):
-    """List the keyboard, as the operator would."""
-    if owner := spec_of(room).get("reservedFor"):
-        attributes["reservedFor"] = owner
+    """List the keyboard, and reserve it for a claim of this room that asks, as the operator would."""
+    asking = [
+        claim
+        for claim in room.items("resourceclaims")
+        if f"{DRIVER}/reserve" in claim["metadata"].get("annotations", {})
+        if "allocation" in claim.get("status", {})
+    ]
+    owner = spec_of(room).get("reservedFor")
+    reservation = {"namespace": room.namespace} if asking and not owner else None
+    change = f"--patch={json.dumps({'status': {'reservation': reservation}})}"
+    room.kubectl("patch", "peripheral", KEYBOARD, "--subresource=status", "--type=merge", change)
+    if owner or reservation:
+        attributes["reservedFor"] = owner or room.namespace
     room.publish(on="keyboard", more={"keyboard": attributes})
 
 
@@ -53,11 +63,9 @@ def guests(desk, client, kubectl, plugin):
 
 
 def test_a_keyboard_stays_with_its_namespace_until_switch_hands_it_over(desk, guests):
-    desk.plugin("use", "game", "--preset=kiosk", "--dry-run")
-    desk.plugin("use", "game", "--preset=kiosk", "-o=yaml")
-    assert "reservedFor" not in spec_of(desk)
+    assert f"{DRIVER}/reserve" in desk.plugin("use", "game", "--preset=kiosk", "-o=yaml")
     desk.plugin("use", "game", "--preset=kiosk")
-    assert spec_of(desk)["reservedFor"] == desk.namespace
+    assert "reservedFor" not in spec_of(desk)
     publish(desk)
 
     guests.apply(game())
@@ -89,10 +97,10 @@ def test_a_script_cannot_take_the_keyboard_of_the_node(desk):
     assert spec_of(desk)["sharedWithNode"] is False
     publish(desk)
     desk.plugin("use", "game", "keyboard")
-    assert spec_of(desk)["reservedFor"] == desk.namespace
+    assert desk.held() == ["keyboard"]
 
 
-def test_a_user_who_may_not_change_peripherals_is_told_what_is_missing(desk):
+def test_a_user_who_may_not_change_peripherals_gets_a_reservation_too(desk):
     name = f"tenant-{desk.namespace}"
     kinds = "peripherals,resourceslices,deviceclasses"
     desk.kubectl("create", "clusterrole", name, "--verb=get,list", f"--resource={kinds}")
@@ -102,10 +110,10 @@ def test_a_user_who_may_not_change_peripherals_is_told_what_is_missing(desk):
         said = desk.plugin("use", "game", "keyboard", "--as=tenant")
     finally:
         desk.kubectl("delete", "clusterrole,clusterrolebinding", name)
-    assert said.count("is not reserved") == 1
+    assert "administrator" not in said
     assert desk.held() == ["keyboard"]
-    desk.follow(desk.doctor("is not reserved"))
-    assert spec_of(desk)["reservedFor"] == desk.namespace
+    (claim,) = desk.items("resourceclaims")
+    assert claim["metadata"]["annotations"][f"{DRIVER}/reserve"] == "keyboard"
 
 
 def test_undo_removes_the_variable_of_proton_and_keeps_the_others(den):  # noqa: F811

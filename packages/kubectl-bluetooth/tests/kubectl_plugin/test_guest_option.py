@@ -30,7 +30,8 @@ CLAIMS = {
 @pytest.mark.parametrize(("named", "options", "takes_guests"), CLAIMS.values(), ids=CLAIMS)
 def test_only_the_request_for_any_gamepads_of_a_game_takes_guests(named, options, takes_guests):
     made = template_with(*named, **options)
-    assert made.claim_annotations == ({GUESTS: "pad"} if takes_guests else {})
+    assert made.claim_annotations.get(GUESTS) == ("pad" if takes_guests else None)
+    assert KEEP_ROOM not in made.claim_annotations
     assert "pad" in [request.name for request in made.devices.requests] or not takes_guests
     said = " ".join(guest_option.notes(None, made))
     assert ("without a restart" in said) is takes_guests

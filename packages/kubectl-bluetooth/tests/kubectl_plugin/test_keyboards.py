@@ -17,22 +17,32 @@ from kubectl_bluetooth.model.objects import PERIPHERALS
 from kubectl_bluetooth.problem import Problem
 
 from .conftest import OVERVIEW, RecordedKubectl, refused
-from .household import NAMES, App, Home, Person, as_the_page_sees, forecast_of, household, stopped
+from .household import (
+    DRIVER,
+    NAMES,
+    App,
+    Home,
+    Person,
+    as_the_page_sees,
+    forecast_of,
+    household,
+    stopped,
+    template_with,
+)
 
 KEYS = NAMES["keys"]
 UNSHARE = """kubectl patch peripheral \\S+ --type=merge -p '{"spec":{"sharedWithNode":false}}'"""
-RESERVE, RELEASE, END_SHARING = (
-    f"keys {json.dumps(spec)}"
-    for spec in ({"reservedFor": "games"}, {"reservedFor": None}, {"sharedWithNode": False})
-)
+RESERVE, RELEASE = (f"keys {json.dumps({'reservedFor': owner})}" for owner in ("games", None))
 
 
 class House(Home):
     """A household in which `use` can run. `gets` names what the scheduler gives to the game."""
 
-    def __init__(self, pads, *, may_patch=True, gets=None, **apps):
+    def __init__(self, pads, *, may_patch=True, gets=None, watcher="", **apps):
         super().__init__(pads, **apps)
         self.may_patch, self.gets = may_patch, gets
+        #: The namespace of a claim that has admin access to the keyboard.
+        self.watcher = watcher
         self.specs = {}
         #: The patches of Peripherals, and all other writes of `use`.
         self.patched, self.written = [], []
@@ -41,6 +51,17 @@ class House(Home):
         cluster = super().objects()
         for name, spec in self.specs.items():
             cluster.peripherals[name]["spec"] |= spec
+        if self.watcher:
+            result = {"driver": DRIVER, "pool": "den", "device": KEYS, "request": "all"}
+            cluster.claims["watcher"] = {
+                "metadata": {"name": "recorder", "namespace": self.watcher},
+                "spec": {},
+                "status": {
+                    "allocation": {"devices": {"results": [result | {"adminAccess": True}]}}
+                },
+            }
+            status = cluster.peripherals[KEYS]["status"]
+            status["claims"] = [*status.get("claims", ()), f"{self.watcher}/recorder"]
         return cluster
 
     def look(self):
@@ -131,10 +152,39 @@ def test_the_node_keeps_its_keyboard_without_a_yes(run, force, answers, may_patc
     assert re.search(pattern, said)
 
 
-def test_after_a_yes_the_keyboard_is_reserved_before_it_leaves_the_node(run):
-    house = House("keys:shared", gets="keys", game=IDLE)
-    assert run(house, use("keys"), ["y"])[0] == 0
-    assert house.patched == [RESERVE, END_SHARING]
+@pytest.mark.parametrize(
+    ("word", "watcher", "reservation"),
+    [
+        ("keys", "", {"reservedFor": "games"}),
+        ("keys", "games", {"reservedFor": "games"}),
+        ("keys", "tools", {}),
+        ("red", "", {}),
+    ],
+)
+def test_after_a_yes_a_keyboard_is_reserved_as_it_leaves_the_node(run, word, watcher, reservation):
+    house = House(f"{word}:shared:letters", gets=word, watcher=watcher, game=IDLE)
+    assert run(house, use(word), ["y"])[0] == 0
+    assert house.patched == [f"{word} {json.dumps({'sharedWithNode': False} | reservation)}"]
+
+
+@pytest.mark.parametrize(
+    ("named", "options", "requests"),
+    [
+        ("keys", {}, "keys"),
+        ("red keys tv", {}, "keys,tv"),
+        ("keys", {"players": 2}, "keys"),
+        ("", {"preset": "kiosk"}, "remote"),
+        ("", {"preset": "kiosk", "players": 2}, "remote"),
+        ("", {"preset": "reader"}, "controller"),
+        ("", {}, None),
+        ("", {"preset": "reader", "players": 2}, None),
+        ("red", {"preset": "kiosk"}, None),
+    ],
+)
+def test_each_request_that_can_get_a_keyboard_asks_to_reserve_it(named, options, requests):
+    cluster = household("red keys tv")
+    made = template_with(*(cluster.paired(NAMES[word]) for word in named.split()), **options)
+    assert made.claim_annotations.get(f"{DRIVER}/reserve") == requests
 
 
 @pytest.mark.parametrize("word", ["red", "tv"])
@@ -156,16 +206,15 @@ HAS_KEYS = App("keys", has="keys")
 KIOSK = use(preset="kiosk")
 # The household, the command -> the exit status, the patches of Peripherals, and a part of the output.
 RESERVATIONS = {
-    "a named keyboard": (partial(House, "keys", gets="keys", game=IDLE), use("keys"), 0, [RESERVE], "Reserve keys"),
-    "without a wait": (partial(House, "keys", game=IDLE), use("keys", timeout=0), 0, [RESERVE], ""),
-    "any keyboard": (partial(House, "keys tv", gets="keys", game=IDLE), KIOSK, 0, [RESERVE], ""),
-    "it gets the remote": (partial(House, "tv keys", gets="tv", game=IDLE), KIOSK, 0, [], ""),
-    "an unforeseen keyboard": (partial(House, "tv keys", gets="keys", game=IDLE), KIOSK, 0, [RESERVE], "Reserve keys"),
-    "an unforeseen remote": (partial(House, "keys tv", gets="tv", game=IDLE), KIOSK, 0, [RESERVE, RELEASE], ""),
-    "a gamepad that declares letters": (partial(House, "red:letters", gets="red", game=IDLE), use(), 0, [], ""),
-    "a stopped workload": (partial(House, "keys", game=stopped()), use("keys"), 0, [], ""),
-    "no right": (partial(House, "keys", gets="keys", may_patch=False, game=IDLE), use("keys"), 0, [], "is not reserved.*\n.*reservedFor"),
-    "use again": (partial(House, "keys", game=HAS_KEYS), use("keys"), 0, [RESERVE], ""),
+    "the operator reserves a free keyboard": (partial(House, "keys", gets="keys", game=IDLE), use("keys"), 0, [], ""),
+    "that needs no right": (partial(House, "keys", gets="keys", may_patch=False, game=IDLE), use("keys"), 0, [], "^(?!.*reserved)"),
+    "use again": (partial(House, "keys:@games:lapses", game=HAS_KEYS), use("keys"), 0, [], ""),
+    "the operator's reservation is handed over": (partial(House, "keys:@work:lapses", gets="keys", game=IDLE), use("keys"), 0, [RESERVE], "from the namespace work to games"),
+    "not by a tenant": (partial(House, "keys:@work:lapses", may_patch=False, game=IDLE), use("keys"), 3, [], "stays reserved"),
+    "not under a watcher": (partial(House, "keys:@work", watcher="work", game=IDLE), use("keys"), 3, [], "claim work/recorder watches"),
+    "not under a watcher with --force": (partial(House, "keys:@work", watcher="work", game=IDLE), use("keys", force=True), 0, [], ""),
+    "to the watcher's namespace": (partial(House, "keys:@work", watcher="games", gets="keys", game=IDLE), use("keys"), 0, [RESERVE], ""),
+    "a stopped workload": (partial(House, "keys:@work", game=stopped()), use("keys"), 0, [], ""),
     "a handover": (partial(House, "keys:@work", gets="keys", game=IDLE), use("keys"), 0, [RESERVE], "from the namespace work to games"),
     "no needless handover": (partial(House, "keys:@work tv", gets="tv", game=IDLE), KIOSK, 0, [], ""),
     "no right to hand over": (partial(House, "keys:@work", may_patch=False, game=IDLE), use("keys"), 3, [], "stays reserved"),
@@ -173,6 +222,7 @@ RESERVATIONS = {
     "a reserved gamepad stays": (partial(House, "red:@kids", game=IDLE), use("red"), 3, [], "reserved for the namespace kids"),
     "other controllers": (partial(House, "keys:@games red", gets="red", game=HAS_KEYS), use("red"), 0, [RELEASE], ""),
     "--undo": (partial(House, "keys:@games", game=HAS_KEYS), use(undo=True), 0, [RELEASE], "End the reservation"),
+    "--undo of the operator's reservation": (partial(House, "keys:@games:lapses", game=HAS_KEYS), use(undo=True), 0, [], "until ten minutes after"),
     "--undo when stopped": (partial(House, "keys:@games", game=stopped("keys")), use(undo=True), 0, [RELEASE], ""),
     "--undo --dry-run": (partial(House, "keys:@games", game=HAS_KEYS), use(undo=True, dry_run=True), 0, [], ""),
     "--undo beside a user": (partial(House, "keys:@games", game=stopped("keys"), kodi=HAS_KEYS), use(undo=True), 0, [], "stays reserved.*kodi"),
@@ -180,7 +230,10 @@ RESERVATIONS = {
     "--undo of another namespace": (partial(House, "keys:@work", game=stopped("keys"), desk=WORK), use(undo=True), 0, [], ""),
     "--undo keeps a gamepad": (partial(House, "red:@games", game=App("red", has="red")), use(undo=True), 0, [], ""),
     "switch": (partial(House, "keys:@work", gets="keys", game=stopped("kiosk"), desk=WORK), SWITCH, 0, [RESERVE], "Hand keys.*\n.*Stop deployment work/desk"),
-    "switch reserves": (partial(House, "keys", gets="keys", game=stopped("keys")), SWITCH, 0, [RESERVE], ""),
+    "switch overrides the operator": (partial(House, "keys:@work:lapses", gets="keys", game=stopped("keys"), desk=WORK), SWITCH, 0, [RESERVE], "Hand keys"),
+    "switch while the input is withheld": (partial(House, "keys:@games:withheld", gets="keys", game=stopped("keys"), desk=WORK), SWITCH, 0, [], "Stop deployment work/desk"),
+    "switch under a watcher": (partial(House, "keys:@work:lapses", watcher="work", game=stopped("keys"), desk=WORK), SWITCH, 3, [], "claim work/recorder watches"),
+    "switch to a free keyboard": (partial(House, "keys", gets="keys", game=stopped("keys")), SWITCH, 0, [], ""),
     "switch --dry-run": (partial(House, "keys:@work", game=stopped("keys"), desk=WORK), replace(SWITCH, dry_run=True), 0, [], "Hand keys"),
     "switch without the right": (partial(House, "keys:@work", may_patch=False, game=stopped("keys"), desk=WORK), SWITCH, 3, [], "stays reserved"),
     "switch leaves the node's keyboard": (partial(House, "keys:shared", game=stopped("kiosk")), SWITCH, 3, [], UNSHARE),
@@ -245,7 +298,9 @@ def test_the_page_knows_who_may_read_a_keyboard(pads):
 @pytest.mark.parametrize(
     ("pads", "app", "status", "pattern"),
     [
-        ("keys", HAS_KEYS, "warning", 'is not reserved.*"reservedFor":"games"'),
+        ("keys:@games:withheld", HAS_KEYS, "problem", "No pod gets its input"),
+        ("keys:@games:withheld tv", App("keys tv", has="keys tv"), "problem", "No pod gets its input"),
+        ("keys:@work:lapses", App("keys"), "problem", "work until ten minutes after.*StatefulSet. $"),
         ("keys:@work", HAS_KEYS, "problem", "may not read.*reserved for the namespace work"),
         ("keys:@work", App("keys"), "problem", "Pending.*reserved for the namespace work"),
         ("keys:@work", App("kiosk"), "problem", "a remote or a keyboard.*reserved for the namespace work"),
@@ -296,8 +351,17 @@ def test_each_command_says_that_a_keyboard_belongs_to_the_node(capsys):
     assert re.search(UNSHARE, capsys.readouterr().err)
 
 
-def test_each_command_names_the_namespace_of_a_reserved_device():
-    known = household("keys:@work").paired(KEYS)
+@pytest.mark.parametrize("pads", ["keys:withheld", "keys:withheld:off"])
+def test_list_and_doctor_say_that_the_input_is_withheld(pads):
+    known = household(pads, game=HAS_KEYS).paired(KEYS)
+    assert listing.rows([known])[0].state == "input withheld"
+    for (found,) in (listing.problems([known]), devices.findings([known], None)):
+        assert (found.status, found.text) == ("problem", f"{known}: No pod gets its input.")
+
+
+@pytest.mark.parametrize("pads", ["keys:@work", "keys:@work:lapses"])
+def test_each_command_names_the_namespace_of_a_reserved_device(pads):
+    known = household(pads).paired(KEYS)
     assert listing.rows([known])[0].used_by == "reserved for work"
     assert devices.findings([known], None)[0].command.endswith(" -n work")
     assert next_step.commands_for(known, "")[0][1].endswith(" -n work")

@@ -44,6 +44,10 @@ _OF_CONTROLLERS = {
         " update from the app Xbox Accessories."
     ),
     "InputNodeMissing": f"It is connected, but its buttons do not work yet. {_ASK_IF_IT_LASTS}",
+    "InputWithheld": (
+        "Its buttons reach no program, because a program has it that is not allowed to read it."
+        f" {_ASK}"
+    ),
     "KeyMissing": f"It refuses its key. It was probably paired with another device. {_PAIR_AGAIN}",
     "LinkLost": "It is out of range, or its battery is empty.",
     "NeverConnected": "It has not connected yet. Switch it on.",

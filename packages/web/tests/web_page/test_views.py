@@ -97,6 +97,17 @@ def test_the_state_of_a_controller(metadata, spec, reason, state, problem):
     assert re.findall('class="problem">([^<.]*)', html) == ([problem] if problem else [])
 
 
+def test_a_controller_whose_input_is_withheld_needs_attention():
+    conditions = [
+        {"type": "Ready", "status": "True", "reason": "InputWithheld", "message": "Why."},
+        {"type": "Connected", "status": "True", "reason": "Connected"},
+    ]
+    item = {"metadata": {"name": "it"}, "status": {"conditions": conditions}}
+    html = shown("controllers", controllers={"it": Controller.of(item)})
+    assert ">Input withheld<" in html
+    assert 'class="problem">Its buttons reach no program' in html
+
+
 def test_a_controller_is_used_by_a_workload_and_not_by_its_generated_claim():
     pod = "games/retroarch-5d9f7c8b64-x7k2p"
     status = {"claims": [f"{pod}-bluetooth-4fz9q"], "pods": [pod]}

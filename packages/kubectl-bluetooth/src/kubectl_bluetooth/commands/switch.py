@@ -54,9 +54,9 @@ def switch(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     workload = WorkloadObject.parse(item).workload
     now = read_cluster.read(kubectl, workload.namespace).with_workload(item)
     turn = _plan(kubectl, terminal, now, workload, force=options.force)
-    planned = _reservations(now, turn)
-    # The reservations come first, so that no other namespace takes a keyboard that becomes free.
-    turn = replace(turn, moves=[*reservations.permitted(kubectl, terminal, planned), *turn.moves])
+    handovers = reservations.permitted(kubectl, terminal, _handovers(now, turn))
+    # The handovers come first, so that no other namespace takes a keyboard that becomes free.
+    turn = replace(turn, moves=[*handovers, *turn.moves])
     vacancy = _vacancy(now, turn)
     if turn.moves or not vacancy:
         steps.show_texts(terminal, [*map(str, turn.moves)], notes(now, turn))
@@ -76,8 +76,6 @@ def switch(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
     try:
         is_new = turns.run(kubectl, terminal, now, turn.moves, options.timeout)
         if _plays(kubectl, terminal, turn, is_new, options.timeout):
-            if options.timeout:
-                reservations.correct(kubectl, terminal, now, workload, planned)
             return OK
     except (KubectlError, Problem) as error:
         terminal.say(str(error))
@@ -122,16 +120,12 @@ def _vacancy(now: Snapshot, turn: Turn) -> Finding | None:
     return next((vacancy.finding for vacancy in found), None)
 
 
-def _reservations(now: Snapshot, turn: Turn) -> list[Reserve]:
-    """Return the steps that reserve the keyboards which a workload is going to have.
-
-    A workload with a claim of the user's own only takes over reservations that exist already.
-    """
+def _handovers(now: Snapshot, turn: Turn) -> list[Reserve]:
+    """Return the steps that take a workload's next keyboards from other namespaces."""
     program = program_of(now, turn.workload)
     is_started = any(isinstance(move, Start | Restart) for move in turn.moves)
     kept = [] if is_started else allocated_to(now, program)
-    steps = handover.reservations(now, turn.workload.namespace, kept or turn.outcome.controllers)
-    return [step for step in steps if step.is_handover or program.templates]
+    return handover.handovers(now, turn.workload.namespace, kept or turn.outcome.controllers)
 
 
 def _plays(

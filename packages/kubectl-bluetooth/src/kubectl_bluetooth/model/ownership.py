@@ -1,10 +1,11 @@
 """Says who may read a device: only the node, only the pods of one namespace, or any pod.
 
 A device that types letters belongs to the node while its Peripheral has `spec.sharedWithNode`. Any
-device belongs to one namespace while its Peripheral has `spec.reservedFor`. The operator refuses to
-prepare it for other pods. The scheduler knows nothing of that, unless the claim has the selector
-from `not_reserved_for_others`. Where the cluster has mutating policies, one adds such a selector to
-the claims from templates. Otherwise a pod can be allocated a reserved device, and never starts.
+device belongs to one namespace while its Peripheral has `spec.reservedFor`, and a keyboard also
+while the operator has set `status.reservation`. The operator refuses to prepare the device for
+other pods. The scheduler knows nothing of that, unless the claim has the selector from
+`not_reserved_for_others`. Where the cluster has mutating policies, one adds such a selector to the
+claims from templates. Otherwise a pod can be allocated a reserved device, and never starts.
 """
 
 from __future__ import annotations
@@ -20,6 +21,8 @@ from .objects import GROUP, Object, Peripheral
 RESERVED_FOR = "reservedFor"
 # The admission policy that keeps claims from the devices of other namespaces, and its binding.
 RESERVATION_POLICY = f"reservations.{GROUP}"
+# When the operator's own reservation of a keyboard ends.
+UNTIL_LAPSE = "until ten minutes after the pod that has it has ended"
 NOT_SHARED: Object = {"sharedWithNode": False}
 # The selector of `not_reserved_for_others`, or the selector that the admission policy adds.
 _FOR_NAMESPACE = re.compile(

@@ -245,6 +245,15 @@ class Snapshot:
         """Return the parsed Peripheral with this name, or an empty Peripheral if it is unknown."""
         return self.peripherals.get(name) or Peripheral.parse({"metadata": {"name": name}})
 
+    def watchers_of(self, controller: Controller) -> list[Claim]:
+        """Return the prepared claims that have admin access to a controller."""
+        return [
+            claim
+            for claim in map(self.claims.get, self.paired(controller.name).claims)
+            if claim is not None
+            if any(it.device == controller.name and it.has_admin_access for it in claim.results)
+        ]
+
     def fault_of(self, controller: Controller) -> Finding | None:
         """Return a finding if a controller's Peripheral keeps it from pods, otherwise None."""
         return self._faults.get(controller.name)

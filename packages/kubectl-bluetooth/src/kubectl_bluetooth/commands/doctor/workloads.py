@@ -10,12 +10,10 @@ from ...model.diagnosis import privilege
 from ...model.diagnosis.checks import about, collisions_in, diagnose, how_to_remove, use_again
 from ...model.finding import Finding
 from ...model.forecast.forecast import forecast
-from ...model.forecast.handover import missing_reservations
 from ...model.forecast.placement import neighbours, nodes_of
 from ...model.forecast.shortage import RECREATE
 from ...model.forecast.turn import notes_on_tools, to_stop_rivals
 from ...model.kinds.claims import DeviceClass
-from ...model.ownership import reservation_command
 from ...model.programs import (
     Program,
     allocated_to,
@@ -115,12 +113,6 @@ def _warnings(cluster: Snapshot, program: Program) -> Iterator[Finding]:
                 yield from privilege.warnings(cluster, program, pod.spec, container, claim.devices)
     yield from _without_joydev(cluster, program)
     yield from _about_rivals(cluster, program)
-    for step in missing_reservations(cluster, program):
-        text = (
-            f"Its keyboard {step.controller} is not reserved, so a pod of another namespace can get"
-            " it during a restart, and read what is typed. This reserves it:"
-        )
-        yield Finding("warning", text, reservation_command(step.controller.name, step.namespace))
 
 
 def without_tolerations(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ...cluster import page_rights, reservations, rollout, turns
+from ...cluster import page_rights, rollout, turns
 from ...cluster.kubectl import Kubectl, Object
 from ...model.claims.selection import Selection
 from ...model.diagnosis.mount_collisions import Collision
@@ -75,11 +75,11 @@ def give(
         ),
         *screen_choice.steps_for(kubectl, now, screens),
     ]
-    planned = reserving.plan(now, found, restarts=restarts)
-    to_reserve = reserving.steps_for(kubectl, terminal, planned)
+    handovers = reserving.plan(now, found, restarts=restarts)
+    to_reserve = reserving.steps_for(kubectl, terminal, handovers)
     # The node keeps its keyboard if an earlier step fails.
     last_steps = [
-        *node_keyboards.steps_to_take(kubectl, goal.of_node),
+        *node_keyboards.steps_to_take(kubectl, goal.of_node, workload.namespace),
         *reserving.steps_to_release(kubectl, terminal, now, program, goal.template.devices),
         *page_rights.steps_to_grant(kubectl, workload),
     ]
@@ -108,8 +108,8 @@ def give(
         if is_stopped or not program.replicas:
             text = f"The next pod of {workload} gets the controllers. To start it, run:"
             terminal.say(f"{text}\n    {workload.switch}")
-        elif _follow(kubectl, terminal, goal, paths, old_pods, options.timeout):
-            reservations.correct(kubectl, terminal, now, workload, planned)
+        else:
+            _follow(kubectl, terminal, goal, paths, old_pods, options.timeout)
     for warning in remarks.warnings(now, program, goal, removed):
         terminal.finding(warning)
     return OK
@@ -160,15 +160,15 @@ def _follow(
     removed: list[str],
     old_pods: Sequence[Pod],
     timeout: int,
-) -> bool:
+) -> None:
     """Wait until a new pod of the changed workload runs with its controllers, or raise Problem.
 
-    `removed` are the paths of the mounts that the new pod lacks. Returns False if there is no wait.
+    `removed` are the paths of the mounts that the new pod lacks.
     """
     workload = goal.item.workload
     if goal.item.is_paused or not timeout:
         terminal.say(f"The next pod of {workload} gets the controllers.")
-        return False
+        return
     names = goal.template.name, goal.container.name
     old = {pod.metadata.uid for pod in old_pods}
 
@@ -178,4 +178,3 @@ def _follow(
     if not rollout.follow(kubectl, terminal, workload, is_new, timeout):
         text = "It has not started with its controllers. The change stays; this takes it back:"
         raise Problem(f"{text}\n    {workload.use} --undo", UNFINISHED)
-    return True

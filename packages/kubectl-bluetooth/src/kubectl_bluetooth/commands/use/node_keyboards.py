@@ -11,7 +11,7 @@ from functools import partial
 from ...cluster import reservations
 from ...cluster.kubectl import Kubectl
 from ...model.objects import PERIPHERALS, Peripheral
-from ...model.ownership import NOT_SHARED, about_node_keyboard
+from ...model.ownership import NOT_SHARED, RESERVED_FOR, about_node_keyboard
 from ...model.text import readable
 from ...problem import UNFINISHED, Problem
 from ...terminal import Terminal
@@ -20,15 +20,20 @@ from ...terminal.steps import Step
 _UNCHANGED = "Nothing was changed."
 
 
-def steps_to_take(kubectl: Kubectl, keyboards: Sequence[Peripheral]) -> list[Step]:
-    """Return the steps that end the sharing of these keyboards with their node."""
-    return [
-        (
-            f"End the sharing of {known} with node {known.node}, if you agree",
-            partial(kubectl.patch, PERIPHERALS, known.name, NOT_SHARED),
-        )
-        for known in keyboards
-    ]
+def steps_to_take(kubectl: Kubectl, keyboards: Sequence[Peripheral], namespace: str) -> list[Step]:
+    """Return the steps that take these keyboards from their node, for the pods of a namespace."""
+    return [_taking(kubectl, known, namespace) for known in keyboards]
+
+
+def _taking(kubectl: Kubectl, known: Peripheral, namespace: str) -> Step:
+    text = f"End the sharing of {known} with node {known.node}"
+    spec = NOT_SHARED
+    # A waiting pod of another tenant could get the keyboard before the operator can reserve it.
+    is_read_elsewhere = any(not claim.startswith(f"{namespace}/") for claim in known.claims)
+    if known.is_keyboard and not (known.reserved_for or is_read_elsewhere):
+        text += f" and reserve it for the namespace {namespace}"
+        spec = spec | {RESERVED_FOR: namespace}
+    return f"{text}, if you agree", partial(kubectl.patch, PERIPHERALS, known.name, spec)
 
 
 def confirm(kubectl: Kubectl, terminal: Terminal, keyboards: Sequence[Peripheral]) -> None:

@@ -1,4 +1,4 @@
-"""The steps with which `use` reserves the keyboards of a workload, and sets them free."""
+"""The steps with which `use` hands keyboards over to a workload, and sets them free."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ from ...terminal.steps import Step
 
 
 def plan(now: Snapshot, found: Forecast, *, restarts: bool) -> list[Reserve]:
-    """Return the reservations for the keyboards that a workload is going to have."""
+    """Return the handovers of the keyboards that a workload is going to have."""
     namespace = found.program.workload.namespace
-    return handover.reservations(now, namespace, _expected(found, restarts=restarts))
+    return handover.handovers(now, namespace, _expected(found, restarts=restarts))
 
 
 def _expected(found: Forecast, *, restarts: bool) -> Sequence[Controller]:

@@ -1,7 +1,7 @@
-"""Decides which keyboards `use` and `switch` reserve for a namespace, hand over, or set free.
+"""Decides which keyboards `use` and `switch` hand over to another namespace, or set free.
 
-Without a reservation, a waiting pod of another tenant gets the keyboard during a restart, while the
-person goes on typing. Only keyboards are reserved and handed over. The reservation of any other
+The operator reserves a keyboard for the namespace of the claim that has it. A handover overrides
+that at once with `spec.reservedFor`. Only keyboards are handed over. The reservation of any other
 device is an administrator's decision, and no command changes it.
 """
 
@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from ..kinds.claims import Devices
+from ..ownership import UNTIL_LAPSE
 from ..programs import Program, allocated_to, programs
 from ..snapshot import Controller, Snapshot
 from .forecast import Forecast, forecast
@@ -22,14 +23,14 @@ def forecast_with_handover(
 ) -> Forecast:
     """Forecast a workload that takes over the keyboards without which it could not start.
 
-    These keyboards are reserved for other namespaces. `reservations` returns the steps for them.
+    These keyboards are reserved for other namespaces. `handovers` returns the steps for them.
     """
     namespace = program.workload.namespace
     present = forecast(cluster, program, instead)
     foreign = [
         keyboard.name
         for keyboard in _keyboards(cluster, cluster.controllers)
-        if keyboard.is_kept_from(namespace)
+        if keyboard.is_kept_from(namespace) and _may_move(cluster, keyboard, namespace)
     ]
     if present.obstacle is None or not foreign:
         return present
@@ -40,25 +41,25 @@ def forecast_with_handover(
     return forecast(cluster.with_reservations(needed, namespace), program, instead)
 
 
-def reservations(
+def handovers(
     cluster: Snapshot, namespace: str, controllers: Sequence[Controller]
 ) -> list[Reserve]:
-    """Return the steps that reserve the keyboards among some controllers for a namespace."""
+    """Return the steps that take the keyboards among some controllers from other namespaces."""
     return [
         Reserve(keyboard, namespace, earlier)
         for keyboard in _keyboards(cluster, controllers)
-        if (earlier := cluster.paired(keyboard.name).reserved_for) != namespace
+        if (earlier := cluster.paired(keyboard.name).reserved_for) not in ("", namespace)
+        if _may_move(cluster, keyboard, namespace)
     ]
 
 
-def missing_reservations(cluster: Snapshot, program: Program) -> list[Reserve]:
-    """Return the steps that reserve the unreserved keyboards which a workload of `use` has now."""
-    if not program.templates:
-        return []
-    has = allocated_to(cluster, program)
-    readable = [found for found in has if not cluster.paired(found.name).belongs_to_node]
-    steps = reservations(cluster, program.workload.namespace, readable)
-    return [step for step in steps if not step.earlier]
+def _may_move(cluster: Snapshot, keyboard: Controller, namespace: str) -> bool:
+    """Return whether a namespace would get the input of a keyboard that is handed over to it.
+
+    No command stops a claim that watches the keyboard. While a watcher of another namespace runs,
+    the operator would withhold the input from every pod.
+    """
+    return all(claim.namespace == namespace for claim in cluster.watchers_of(keyboard))
 
 
 def releases(cluster: Snapshot, program: Program, instead: Devices) -> Iterator[Reserve | str]:
@@ -82,6 +83,8 @@ def releases(cluster: Snapshot, program: Program, instead: Devices) -> Iterator[
             continue
         if user := next((other for other in others if _uses(cluster, other, keyboard)), None):
             yield f"{keyboard} stays reserved for the namespace, because {user.workload} uses it."
+        elif cluster.paired(keyboard.name).reservation_lapses:
+            yield f"{keyboard} stays reserved for the namespace {UNTIL_LAPSE}."
         else:
             yield Reserve(keyboard, "", namespace)
 

@@ -76,29 +76,21 @@ class Restart:
 
 @dataclass(frozen=True)
 class Reserve:
-    """A step that changes the namespace for which a keyboard is reserved.
+    """A step that hands a reserved keyboard over to another namespace, or sets it free.
 
-    `earlier` is the namespace before the step, and `namespace` is the one after it. Either is empty
-    if the keyboard is not reserved at that time.
+    `earlier` is the namespace before the step. `namespace` is the one after it, or empty.
     """
 
     controller: Controller
     namespace: str
-    earlier: str = ""
+    earlier: str
 
     def __str__(self) -> str:
-        if self.is_handover:
+        if self.namespace:
             return (
                 f"Hand {self.controller} over from the namespace {self.earlier} to {self.namespace}"
             )
-        if self.namespace:
-            return f"Reserve {self.controller} for the namespace {self.namespace}"
         return f"End the reservation of {self.controller} for the namespace {self.earlier}"
-
-    @property
-    def is_handover(self) -> bool:
-        """Whether the step takes the keyboard from one namespace, and gives it to another."""
-        return bool(self.namespace and self.earlier)
 
     @property
     def reverse(self) -> Reserve:

@@ -18,6 +18,8 @@ from .taints import Toleration
 # their players from the start. An operator that does not know them still prepares the claim.
 GUESTS = f"{GROUP}/guests"
 KEEP_ROOM = f"{GROUP}/keep-room"
+# The annotation of a claim that names the requests whose keyboards the operator reserves.
+RESERVE = f"{GROUP}/reserve"
 
 
 def _selectors(owner: Object) -> tuple[str, ...]:

@@ -731,9 +731,10 @@ spec:
                 type: string
               reservedFor:
                 description: The name of the only namespace whose pods may get the
-                  device. If it is not set, a pod of any namespace may. A running
-                  pod of another namespace gets no more input from the device. The
-                  ResourceSlice publishes the value as the attribute reservedFor.
+                  device. If it is not set, a pod of any namespace may, unless status.reservation
+                  is set. A running pod of another namespace gets no more input from
+                  the device. The ResourceSlice publishes the value as the attribute
+                  reservedFor.
                 maxLength: 63
                 type: string
                 x-kubernetes-validations:
@@ -1064,6 +1065,22 @@ spec:
                   as namespace/name.
                 maxLength: 317
                 type: string
+              reservation:
+                description: Set while the operator keeps a keyboard for one namespace,
+                  because a claim with the annotation bluetooth.liken.sh/reserve has
+                  it, or had it within the last ten minutes. It has the same effect
+                  as spec.reservedFor, and ends if that is set.
+                properties:
+                  namespace:
+                    description: The only namespace whose pods may get the keyboard.
+                    maxLength: 63
+                    type: string
+                  until:
+                    description: The time at which the reservation lapses. It is not
+                      set while such a claim has the keyboard.
+                    format: date-time
+                    type: string
+                type: object
               secret:
                 description: The name of the Secret with the Bluetooth keys, in the
                   operator's namespace.

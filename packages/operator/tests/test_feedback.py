@@ -34,7 +34,7 @@ class Node:
             device=self.build.pad(),
             relay=self.build.observed(*self.mirrors),
             prepared=self.prepared,
-            awaiting_rumble=self.handler.awaiting_rumble(),
+            preparing=self.handler.preparing(),
         )
         return self.build.at(world, self.now)
 
@@ -76,10 +76,10 @@ async def test_a_claim_is_refused_until_the_relay_has_replaced_the_mirror(
 async def test_a_claim_that_is_refused_anyway_does_not_have_the_mirror_replaced(build):
     node = Node(build, PLAIN)
     seen = []
-    node.handler._changed = lambda: seen.append(node.handler.awaiting_rumble())
+    node.handler._changed = lambda: seen.extend(node.handler.preparing())
     with pytest.raises(Refused, match="has none of these classes"):
         await node.handler.prepare(claim(PAD, {**RUMBLE, "inputs": ["tablet"]}))
-    assert not any(seen)
+    assert not any(begun.rumble for begun in seen)
 
 
 async def test_the_mirror_of_a_claim_without_a_record_yet_is_not_replaced(build):

@@ -51,7 +51,7 @@ class Node:
             device=self.build.pad(),
             relay=Observed((PeripheralState(PAD.colons, self.mirrors, hidraw=self.hidraw),)),
             prepared=self.prepared,
-            awaiting_hidraw=self.handler.awaiting_hidraw(),
+            preparing=self.handler.preparing(),
         )
         return self.build.at(world, self.now)
 

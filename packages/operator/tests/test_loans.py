@@ -19,6 +19,7 @@ from bluetooth_operator.plan.peripherals import peripherals
 from bluetooth_operator.plan.plan import plan
 from bluetooth_operator.plan.usage.connecting import connections
 from bluetooth_operator.plan.usage.devices_delaying_restart import devices_in_use
+from bluetooth_operator.world import Preparation
 from bluezclient import Address
 from draplugin import Allocation, ClaimRef, Toleration
 from uinputrelay import Axis, Observed, PeripheralState
@@ -203,7 +204,7 @@ REFUSED = {
     "a remote that is declared a gamepad": (
         {"nodes": (REMOTE_NODE,), "spec": {"inputKind": "gamepad"}}, "Unavailable", "controls"
     ),
-    "the only player is watched": ({"awaiting_watcher": {RED}}, "Unavailable", "watches"),
+    "the only player is watched": ({"preparing": [Preparation(watched={RED})]}, "Unavailable", "watches"),
     "never connected": ({"nodes": ()}, "Pending", "not known yet"),
     "reserved": ({"spec": {"reservedFor": "office"}}, "Reserved", "namespace office"),
     "two tenants": (TWO_TENANTS, "SeveralNamespaces", "reservedFor"),
@@ -263,7 +264,7 @@ NO_CONDITION = {
     "no claim takes guests": {"prepared": (claimed(guest_options=()),)},
     "it is a remote": {"nodes": (REMOTE_NODE,), "spec": {"inputKind": "remote"}},
     "it is allocated": WAS_LENT | {"allocated": (allocated(SECOND_GAME, FRIEND.dashes),)},
-    "it is being prepared": WAS_LENT | {"being_prepared": frozenset({FRIEND})},
+    "it is being prepared": WAS_LENT | {"preparing": [Preparation(controllers={FRIEND})]},
 }
 
 

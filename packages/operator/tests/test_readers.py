@@ -16,6 +16,7 @@ from bluetooth_operator.plan.actions import WriteStatus
 from bluetooth_operator.plan.claims.player_groups import player_groups
 from bluetooth_operator.plan.claims.readers import PodWarning
 from bluetooth_operator.plan.plan import plan
+from bluetooth_operator.world import Preparation
 from bluezclient import Address
 from draplugin import Allocation, Claim, PreparedClaim, Refused
 from draplugin.api import read
@@ -261,7 +262,7 @@ async def test_the_record_says_whether_a_claim_reserves(requests, admin_access, 
 def test_another_namespace_loses_the_hidraw_device_and_the_rumble_too():
     asked = Parameters(discovery=frozenset({"hidraw"}), feedback=frozenset({"rumble"}))
     world = world_with([PAD_NODE], readers=["games"], parameters=asked, reservedFor="desk")
-    world = replace(world, awaiting_hidraw=frozenset({PAD}), awaiting_rumble=frozenset({PAD}))
+    world = replace(world, preparing=(Preparation(hidraw={PAD}, rumble={PAD}),))
     assert not forwarded(world)
     assert not plan(world).relay.peripherals[0].rumble
 

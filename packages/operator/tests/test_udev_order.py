@@ -31,7 +31,7 @@ class Node:
             self.world,
             now=self.world.now + 1,
             relay=Observed(tuple(states)),
-            awaiting_order=self.handler.awaiting_order(),
+            preparing=self.handler.preparing(),
         )
         return self.world
 
@@ -73,7 +73,7 @@ async def test_the_mirrors_are_created_again_only_if_udev_would_list_them_wrongl
 ):
     node = Node(build, *before)
     assert await node.prepare(ORDERED) == after
-    assert not node.handler.awaiting_order()
+    assert not any(begun.numbers for begun in node.handler.preparing())
 
 
 async def test_a_claim_without_the_parameter_order_gets_the_mirrors_as_they_are(build):
@@ -89,4 +89,4 @@ async def test_a_claim_is_refused_if_the_relay_does_not_answer_and_nothing_stays
     node = Node(build, 21, 20, follows=False)
     with pytest.raises(Refused, match="order of the players"):
         await node.prepare(ORDERED)
-    assert not node.handler.awaiting_order()
+    assert not any(begun.numbers for begun in node.handler.preparing())

@@ -5,6 +5,7 @@ from dataclasses import replace
 from unittest.mock import AsyncMock
 
 import pytest
+from bluetooth_operator.act.kubelet.prepare import RETRY_TIMEOUT
 from bluetooth_operator.claims.entry import entry
 from bluetooth_operator.claims.guests import MAX_OPTIONS, GuestOption, guest_options
 from bluetooth_operator.claims.prepared import prepared_controllers
@@ -78,9 +79,7 @@ class Node:
             self.world,
             now=self.world.now + 1,
             relay=Observed(tuple(states)),
-            awaiting_order=self.handler.awaiting_order(),
-            awaiting_vacant=self.handler.awaiting_vacant(),
-            being_prepared=self.handler.being_prepared(),
+            preparing=self.handler.preparing(),
         )
         return self.world
 
@@ -88,7 +87,7 @@ class Node:
         if not self.follows:
             return
         world = self.observe()
-        self.guests -= {address.colons for address in world.being_prepared}
+        self.guests -= {pad.colons for begun in world.preparing for pad in begun.controllers}
         desired = desired_state(world)
         reserved = {number.minor for number in desired.reserved}
         before, self.mirrors = self.mirrors, {}
@@ -253,11 +252,56 @@ async def test_the_vacant_mirrors_end_with_their_claim(node):
     assert set(node.mirrors) == {HIGH.colons, LOW.colons}
 
 
-async def test_a_claim_is_refused_if_the_relay_creates_no_vacant_mirrors(build, tmp_path):
-    node = Node(build, tmp_path, follows=False)
+class SlowNode(Node):
+    """The relay destroys a mirror at once, but creates one only at each call of `create_one`."""
+
+    def changed(self):
+        desired = {it.address for it in desired_state(self.observe()).peripherals}
+        self.mirrors = {address: it for address, it in self.mirrors.items() if address in desired}
+
+    def create_one(self):
+        desired = (it.address for it in desired_state(self.observe()).peripherals)
+        missing = next(address for address in desired if address not in self.mirrors)
+        self.mirrors[missing] = self.new_mirror()
+
+
+@pytest.fixture
+async def slow(build, tmp_path):
+    """A slow node whose first attempt to prepare a claim with two vacant players has timed out."""
+    node = SlowNode(build, tmp_path)
     with pytest.raises(Refused, match="vacant players"):
         await node.prepare(claim(ROOM, HIGH))
-    assert node.observe().vacant == ()
+    node.create_one()
+    return node
+
+
+async def test_a_slow_node_keeps_the_vacant_mirrors_of_earlier_attempts(slow, monkeypatch):
+    slow.world = replace(slow.world, now=slow.world.now + 90)  # until the kubelet asks again
+    with pytest.raises(Refused, match="vacant players"):
+        await slow.prepare(claim(ROOM, HIGH))
+    with monkeypatch.context() as busy:
+        busy.setattr(slow.handler, "_observe", lambda: replace(slow.observe(), relay=None))
+        with pytest.raises(Refused, match="does not answer"):
+            await slow.prepare(claim(ROOM, HIGH))
+    slow.create_one()
+    devices = await slow.prepare(claim(ROOM, HIGH))
+    events = [path for path in paths(devices) if "event" in path]
+    assert events == ["event21", "event23", "event24"]
+
+
+@pytest.mark.parametrize("end", ["unprepared", "invalid", "no more room", "forgotten"])
+async def test_the_vacant_mirrors_of_a_failed_attempt_do_not_stay_forever(slow, end):
+    if end == "unprepared":
+        await slow.handler.unprepare(REF)
+    elif end == "invalid":
+        with pytest.raises(Refused, match="none of these classes"):
+            await slow.prepare(claim(ROOM, HIGH, parameters=GAME | {"inputs": ["tablet"]}))
+    elif end == "no more room":
+        await slow.prepare(claim(GUESTS, HIGH))
+    else:
+        slow.world = replace(slow.world, now=slow.world.now + RETRY_TIMEOUT)
+        await slow.handler.prepare(replace(claim({}, HIGH), uid="c2"))
+    assert slow.observe().vacant == ()
 
 
 @pytest.mark.parametrize("follows", [True, False])

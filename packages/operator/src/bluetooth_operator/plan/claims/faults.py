@@ -69,6 +69,8 @@ def _without_settings(world: World, claims: Collection[ClaimRef]) -> World:
     return replace(
         world,
         prepared=tuple(map(prepared, world.prepared)),
-        awaiting_vacant=tuple(map(prepared, world.awaiting_vacant)),
+        preparing=tuple(
+            replace(begun, vacant=tuple(map(prepared, begun.vacant))) for begun in world.preparing
+        ),
         allocated=world.allocated and tuple(map(allocated, world.allocated)),
     )

@@ -51,7 +51,7 @@ def desired_state(world: World) -> DesiredState:
     records = (*world.prepared, *world.vacant)
     reserved = (
         *combined_parameters.reserved_numbers(records),
-        *sorted(world.awaiting_order),
+        *sorted(number for begun in world.preparing for number in begun.numbers),
     )
     return DesiredState(
         (*peripherals, *vacant_peripherals(world))[:MAX_PERIPHERALS],
@@ -82,7 +82,7 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
     )
     # The relay does not replace the mirrors of a prepared claim. From then on, this setting only
     # decides whether their force feedback reaches the motors.
-    rumble = controller.address in world.awaiting_rumble
+    rumble = any(controller.address in begun.rumble for begun in world.preparing)
     if parameters:
         rumble = combined_parameters.rumble(parameters)
     return DesiredPeripheral(
@@ -100,7 +100,7 @@ def _peripheral(world: World, controller: Controller) -> DesiredPeripheral:
         wake_press=gets_wake_press(description_of(controller), parameters),
         idle_timeout=idle_timeout(world, controller),
         hidraw=any(HIDRAW in asked.discovery for asked in parameters)
-        or (is_forwarded and controller.address in world.awaiting_hidraw),
+        or (is_forwarded and any(controller.address in begun.hidraw for begun in world.preparing)),
         wanted_seat=wanted_seat(world, controller),
         cable=may_use_cable(world, controller),
         disconnected_by=disconnected_by(world, controller),

@@ -10,7 +10,8 @@ from ...world import World, derived
 
 def is_claimed(world: World, address: Address) -> bool:
     """Return whether a device is allocated to a claim, or is in a prepared claim."""
-    return address.dashes in _claimed_devices(world) or address in world.being_prepared
+    is_being_prepared = any(address in begun.controllers for begun in world.preparing)
+    return is_being_prepared or address.dashes in _claimed_devices(world)
 
 
 @derived

@@ -29,7 +29,8 @@ def seats_by_request(world: World) -> Mapping[Request, Sequence[PreparedControll
     for claimed in sorted(members, key=lambda claimed: claimed.place or 0):
         if not may_forward(world, claimed.address):
             continue
-        is_watched = len(world.claims_on(claimed.address)) > 1
-        if claimed.group and not is_watched and claimed.address not in world.awaiting_watcher:
+        is_awaited = any(claimed.address in begun.watched for begun in world.preparing)
+        is_watched = is_awaited or len(world.claims_on(claimed.address)) > 1
+        if claimed.group and not is_watched:
             seats.setdefault(Request(claimed.claim.uid, claimed.group), []).append(claimed)
     return seats

@@ -325,7 +325,7 @@ def test_use_hidraw_overrides_a_narrow_class_until_the_options_are_reset(home):
     try:
         home.publish(on="hand")
         assert "None of the selected controllers" in use("--hidraw", "-o=yaml")
-        assert "selects none" in use("--hidraw", "--preset=kiosk", status=2)
+        assert "selects none" in use("--hidraw", "--preset=kiosk", "--container=main", status=2)
         home.publish(on="friend")
         said = use("--hidraw")
         assert "SDL orders the players" in said

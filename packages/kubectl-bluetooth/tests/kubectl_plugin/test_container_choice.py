@@ -2,6 +2,7 @@
 
 import shlex
 from dataclasses import replace
+from functools import partial
 from unittest import mock
 
 import pytest
@@ -57,13 +58,17 @@ def deployment(text, annotations=None):
 
 
 ASKS = ""
+GAMEPAD = template_with().devices
+KEYBOARD = template_with(preset="kiosk").devices
+BOTH = template_with(preset="kiosk", players=2).devices
+ANY = template_with(preset="reader").devices
+# A workload -> the container that gets a gamepad.
 CHOICES = {
     "tv kodi": "kodi",
     "tv vpn:privileged": "vpn",
     "tv player chmod:init:privileged:input": "player",
     # Mounts
-    "kiosk browser x11:sidecar:privileged:udev": "x11",
-    "tv kodi cage:input": "cage",
+    "tv cache game:sidecar:privileged:udev": "game",
     "tv proxy robot:file": "robot",
     "tv kodi metrics:udev": ASKS,
     "tv logger:input kodi:input": ASKS,
@@ -91,7 +96,7 @@ CHOICES = {
     # Several signs
     "home-kodi logger:input kodi:input main": "kodi",
     "kodi-lircd kodi:gpu lircd": "kodi",
-    "tv cage:input:dri kodi:dri": "cage",
+    "tv game:input:dri encoder:dri": "game",
     "kodi kodi lircd:input": ASKS,
     "kodi kodi xorg:dri": ASKS,
     "tv kodi:dri lircd:input": ASKS,
@@ -102,17 +107,44 @@ CHOICES = {
 
 @pytest.mark.parametrize(("text", "chosen"), CHOICES.items())
 def test_a_container_is_chosen_only_if_the_evidence_agrees_on_it(text, chosen):
-    assert container_of(deployment(text), "") == chosen
+    assert container_of(deployment(text), GAMEPAD, "") == chosen
     name, *containers = text.split()
-    assert container_of(deployment(" ".join((name, *reversed(containers)))), "") == chosen
+    assert container_of(deployment(" ".join((name, *reversed(containers)))), GAMEPAD, "") == chosen
+
+
+# A workload -> the container that gets a gamepad, a keyboard, and both.
+BY_KIND = {
+    "tv kodi": ("kodi", "kodi", "kodi"),
+    "tv xorg": ("xorg", "xorg", "xorg"),
+    "kodi kodi:input vpn": ("kodi", "kodi", "kodi"),
+    "kodi kodi vpn": ("kodi", ASKS, ASKS),
+    "kodi kodi:input gfx:input": ("kodi", ASKS, ASKS),
+    "kodi kodi lircd:input": (ASKS, ASKS, ASKS),
+    "wall browser xorg:privileged:input:udev": (ASKS, "xorg", ASKS),
+    "kiosk browser x11:sidecar:privileged:udev": (ASKS, "x11", ASKS),
+    "tv cage:input:dri kodi:dri": (ASKS, "cage", ASKS),
+    "desktop desktop xorg": ("desktop", ASKS, ASKS),
+    "desktop desktop xorg:input": ("desktop", "xorg", ASKS),
+    "desktop desktop:input xorg:input": ("desktop", ASKS, ASKS),
+    "home-weston browser weston": (ASKS, ASKS, ASKS),
+}
+
+
+@pytest.mark.parametrize(("text", "chosen"), BY_KIND.items())
+def test_the_evidence_depends_on_the_kind_of_device_and_not_on_kubectls_default(text, chosen):
+    for default in ("", *(words.partition(":")[0] for words in text.split()[1:])):
+        item = deployment(text, {DEFAULT: default})
+        assert tuple(container_of(item, kind, "") for kind in (GAMEPAD, KEYBOARD, BOTH)) == chosen
+        assert container_of(item, ANY, "") == container_of(item, BOTH, "")
 
 
 def test_what_the_user_has_stated_comes_before_the_evidence():
-    item = deployment("kiosk browser x11:sidecar:input vpn setup:init", {DEFAULT: "browser"})
-    assert [container_of(item, wanted) for wanted in ("", "x11")] == ["browser", "x11"]
-    assert [container_of(item, "", before) for before in ("vpn", "gone")] == ["vpn", "browser"]
+    item = deployment("kiosk browser x11:sidecar:input vpn setup:init")
+    choose = partial(container_of, item, KEYBOARD)
+    assert [choose(wanted) for wanted in ("", "browser")] == ["x11", "browser"]
+    assert [choose("", before) for before in ("vpn", "gone")] == ["vpn", "x11"]
     with pytest.raises(Problem, match="These exist: browser, vpn, x11"):
-        container_of(item, "setup")
+        choose("setup")
 
 
 ARCADE = deployment("arcade tailscale:privileged mame:dri")
@@ -127,7 +159,7 @@ def answering(answer):
 @pytest.mark.parametrize(("answer", "chosen"), [("1", "mame"), ("2", "tailscale"), ("mame",) * 2])
 def test_the_question_lists_the_likely_container_first(answer, chosen):
     terminal = answering(answer)
-    assert ask(terminal, ARCADE, Options("arcade")) == chosen
+    assert ask(terminal, ARCADE, GAMEPAD, Options("arcade")) == chosen
     listed = [call.args[0] for call in terminal.say.call_args_list[1:]]
     assert listed == ["  1. mame, which has a GPU", "  2. tailscale"]
 
@@ -135,7 +167,7 @@ def test_the_question_lists_the_likely_container_first(answer, chosen):
 @pytest.mark.parametrize("answer", ["", "0", "3", "-1", "y", "²"])
 def test_any_other_answer_chooses_nothing(answer):
     with pytest.raises(Problem, match="Nothing was changed") as raised:
-        ask(answering(answer), ARCADE, Options("arcade"))
+        ask(answering(answer), ARCADE, GAMEPAD, Options("arcade"))
     assert raised.value.status == UNFINISHED
 
 
@@ -156,7 +188,7 @@ def options_of(words):
 def test_a_script_gets_its_own_command_for_each_container(words, terminal):
     options = options_of(["use", "deployment/arcade", *shlex.split(words)])
     with pytest.raises(Problem, match="Nothing was changed") as raised:
-        ask(terminal, ARCADE, options)
+        ask(terminal, ARCADE, GAMEPAD, options)
     assert raised.value.status == UNFINISHED
     commands = [shlex.split(line)[2:] for line in str(raised.value).splitlines()[1:]]
     expected = [replace(options, container=name) for name in ("mame", "tailscale")]
@@ -190,25 +222,39 @@ DOUBTS = {
 @pytest.mark.parametrize(("text", "expected"), DOUBTS.items())
 def test_doctor_doubts_a_container_by_the_same_evidence(text, expected):
     stored = program(text)
-    found = doubt(stored, stored.model_pod)
+    found = doubt(stored, stored.model_pod, GAMEPAD)
     assert (found and (found.likely, found.is_certain)) == expected
 
 
 @pytest.mark.parametrize(
+    ("text", "for_gamepad", "for_keyboard"),
+    [
+        ("wall browser:bluetooth xorg:privileged:input:udev", None, "xorg"),
+        ("desktop desktop:bluetooth:gpu xorg", None, "xorg"),
+        ("desktop desktop xorg:bluetooth", "desktop", None),
+    ],
+)
+def test_doctor_expects_a_keyboard_at_the_display_server(text, for_gamepad, for_keyboard):
+    stored = program(text, annotations={DEFAULT: text.split()[1].partition(":")[0]})
+    found = [doubt(stored, stored.model_pod, kind) for kind in (GAMEPAD, KEYBOARD)]
+    assert [it and it.likely for it in found] == [for_gamepad, for_keyboard]
+
+
+@pytest.mark.parametrize(
     ("more", "is_advised"),
-    [({}, False), ({"stated": "vpn"}, True), ({"annotations": {DEFAULT: "vpn"}}, True)],
+    [({}, False), ({"stated": "vpn"}, True), ({"annotations": {DEFAULT: "vpn"}}, False)],
 )
 def test_nobody_is_advised_to_remove_the_privilege_of_a_likely_sidecar(more, is_advised):
     stored = program("arcade retroarch vpn:privileged:bluetooth", **more)
     spec = stored.model_pod.spec
     found = privilege.warnings(Snapshot(), stored, spec, spec.containers[1], ONE.devices)
     assert any("remove privileged" in finding.text for finding in found) is is_advised
-    assert (doubt(stored, stored.model_pod) is None) is is_advised
+    assert (doubt(stored, stored.model_pod, GAMEPAD) is None) is is_advised
 
 
 def test_a_claim_that_the_user_has_put_into_a_later_container_is_not_doubted():
     stored = replace(program("kodi kodi vpn:bluetooth"), templates=[])
-    assert doubt(stored, stored.model_pod) is None
+    assert doubt(stored, stored.model_pod, GAMEPAD) is None
 
 
 def test_the_patch_for_a_sidecar_changes_the_init_containers_and_keeps_their_order():

@@ -3,20 +3,22 @@
 from __future__ import annotations
 
 from ...model.diagnosis.input_reader import Signs, agreed_reader, candidates
+from ...model.kinds.claims import Devices
 from ...model.kinds.workloads import WorkloadObject
-from ...model.programs import DEFAULT_CONTAINER
 from ...model.workloads import CONTAINER_ANNOTATION, OWN_CLAIM
 from ...problem import UNFINISHED, USAGE, Problem
 from ...terminal import Terminal
 from .options import Options
 
 
-def container_of(item: WorkloadObject, wanted: str, stated_before: str = "") -> str:
+def container_of(
+    item: WorkloadObject, devices: Devices, wanted: str, stated_before: str = ""
+) -> str:
     """Return the name of the container that gets the claim, or an empty string if it is not clear.
 
     The first of these that exists is chosen: the container `wanted`, the container that the pods'
     annotation names or that already uses the claim, the container `stated_before` from an earlier
-    `use --container`, kubectl's default container, and the container on which the evidence agrees.
+    `use --container`, and the container on which the evidence for the claim's `devices` agrees.
     Raises Problem if `wanted` is given and does not exist.
     """
     pod = item.template
@@ -28,18 +30,17 @@ def container_of(item: WorkloadObject, wanted: str, stated_before: str = "") -> 
         pod.annotations.get(CONTAINER_ANNOTATION, ""),
         *(container.name for container in pod.spec.containers_with(OWN_CLAIM)),
         stated_before,
-        pod.annotations.get(DEFAULT_CONTAINER, ""),
-        agreed_reader(item.workload, pod.spec),
+        agreed_reader(item.workload, pod.spec, devices),
     )
     return next((name for name in preferred if name in names), "")
 
 
-def ask(terminal: Terminal, item: WorkloadObject, options: Options) -> str:
+def ask(terminal: Terminal, item: WorkloadObject, devices: Devices, options: Options) -> str:
     """Ask which container gets the controllers, and return its name.
 
     Raises Problem if the user chooses none. Without a terminal, it has the command for each.
     """
-    signs = candidates(item.workload, item.template.spec)
+    signs = candidates(item.workload, item.template.spec, devices)
     names = list(signs)
     unclear = f"It is not clear which container of {item.workload} reads the input."
     if not terminal.interactive:

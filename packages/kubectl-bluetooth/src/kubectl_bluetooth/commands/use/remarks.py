@@ -47,7 +47,8 @@ def notes(now: Snapshot, program: Program, goal: Goal) -> Iterator[str]:
     containers = item.template.spec.running_containers
     if others := ", ".join(container.name for container in containers if container.name != chosen):
         yield f"The container {chosen} gets the controllers. --container chooses another: {others}."
-    doubt = input_reader.doubt(replace(program, templates=[goal.template]), program.model_pod)
+    changed = replace(program, templates=[goal.template])
+    doubt = input_reader.doubt(changed, program.model_pod, goal.template.devices)
     if doubt is not None and doubt.holder == chosen:
         yield f"{chosen} has them already, but {doubt.likely} may be the one that reads the input."
     for claim in our_claims(now, program.model_pod):

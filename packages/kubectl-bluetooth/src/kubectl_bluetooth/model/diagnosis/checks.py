@@ -296,7 +296,8 @@ def _container(cluster: Snapshot, program: Program) -> Iterator[Finding]:
             text = f"No container has the claim {claim.name} in its resources.claims."
             repair = use_again(program) if claim.name == OWN_CLAIM else ""
             yield Finding("problem", text, repair or f"kubectl edit {program.workload.arguments}")
-        elif claim.name == OWN_CLAIM and (found := doubt(program, pod)) and found.is_certain:
+        found = doubt(program, pod, claim.devices) if claim.name == OWN_CLAIM else None
+        if found is not None and found.is_certain:
             yield _about_sidecar(program, found, "problem")
 
 
@@ -306,7 +307,7 @@ def _reader(cluster: Snapshot, program: Program) -> Iterator[Finding]:
     The workload may work all the same: a sidecar such as lircd can read devices of its own.
     """
     for pod, claim in _claims(cluster, program.all_pods):
-        if claim.name == OWN_CLAIM and (found := doubt(program, pod)):
+        if claim.name == OWN_CLAIM and (found := doubt(program, pod, claim.devices)):
             yield _about_sidecar(program, found, "warning")
 
 

@@ -2,14 +2,19 @@
 
 Each sign can mislead: lircd mounts /dev/input, and a video encoder has a GPU. So a container counts
 as the reader only if all signs agree on it. Privilege is not a sign, because a VPN has it too.
+Neither is kubectl's default container, which only says where `kubectl exec` opens.
+
+The signs depend on the kind of device. A program reads its gamepads itself. But under X11 or
+Wayland, the display server reads keyboards, remotes and mice, and often runs in another container.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
+from ..kinds.claims import Devices
 from ..kinds.pods import Container, Pod, PodSpec
 from ..programs import DEFAULT_CONTAINER, Program
 from ..workloads import CONTAINER_ANNOTATION, OWN_CLAIM, Workload
@@ -22,6 +27,7 @@ _HELPER = re.compile(
     "vpn|tailscale|gluetun|wireguard|proxy|sidecar|audio|pipewire|vnc|stream|sync|backup"
     "|filebrowser|exporter|metrics"
 )
+_DISPLAY_SERVER = re.compile("xorg|x11|xserver|wayland|weston|sway|labwc|compositor|\\bcage\\b")
 # Device plugins and DRA drivers name a GPU freely, such as nvidia.com/gpu or gpu.intel.com/i915.
 _GPU = re.compile(r"gpu|\bdri\b|\brender\b", re.IGNORECASE)
 
@@ -30,7 +36,7 @@ class Signs(NamedTuple):
     """What suggests that a container reads the input, from the strongest sign to the weakest."""
 
     reaches_input: bool
-    is_named_like_program: bool
+    is_named_like_reader: bool
     has_gpu: bool
 
 
@@ -43,30 +49,51 @@ class Doubt(NamedTuple):
     is_certain: bool
 
 
-def candidates(workload: Workload, spec: PodSpec) -> dict[str, Signs]:
-    """Return the signs of each running container by its name, the most likely reader first."""
-    named = _named_like_program(workload, [found.name for found in spec.running_containers])
+def candidates(workload: Workload, spec: PodSpec, devices: Devices) -> dict[str, Signs]:
+    """Return the signs of each running container by its name, the most likely reader first.
+
+    `devices` is the `devices` field of the claim, which tells the kind of device.
+    """
+    names = [found.name for found in spec.running_containers]
+    servers = [name for name in names if _DISPLAY_SERVER.search(name)]
+    named = _named_like_program(workload, names)
+    if servers and _has_no_gamepad(devices):
+        named = servers
+    mounting = _reaching_input(spec)
+    if _has_only_gamepads(devices):
+        mounting = [name for name in mounting if name not in servers]
     signs = {
-        found.name: Signs(_reaches_input(spec, found), found.name in named, _has_gpu(spec, found))
+        found.name: Signs(found.name in mounting, found.name in named, _has_gpu(spec, found))
         for found in spec.running_containers
     }
     return dict(sorted(signs.items(), key=lambda entry: _rank(*entry), reverse=True))
 
 
-def agreed_reader(workload: Workload, spec: PodSpec) -> str:
+def agreed_reader(workload: Workload, spec: PodSpec, devices: Devices) -> str:
     """Return the container on which all evidence agrees, or an empty string if there is none.
 
-    A GPU can confirm or contradict the other signs, but it does not decide alone.
+    Any container could be a display server. So if the claim can get a keyboard, the reader also has
+    to be the only container that mounts input devices.
     """
-    signs = candidates(workload, spec)
+    signs = candidates(workload, spec, devices)
+    agreed = _agreed(signs)
+    if len(signs) == 1:
+        return agreed
+    if _DISPLAY_SERVER.search(agreed) and not _has_no_gamepad(devices):
+        return ""
+    return agreed if _has_only_gamepads(devices) or _reaching_input(spec) == [agreed] else ""
+
+
+def _agreed(signs: Mapping[str, Signs]) -> str:
+    """Return the only container with every sign that occurs. A GPU does not decide alone."""
     present = Signs(*map(any, zip(*signs.values(), strict=True)))
-    if len(signs) > 1 and not (present.reaches_input or present.is_named_like_program):
+    if len(signs) > 1 and not (present.reaches_input or present.is_named_like_reader):
         return ""
     agreed = [name for name, found in signs.items() if found == present]
     return agreed[0] if len(agreed) == 1 else ""
 
 
-def doubt(program: Program, pod: Pod) -> Doubt | None:
+def doubt(program: Program, pod: Pod, devices: Devices) -> Doubt | None:
     """Return why the claim of `use` may be in the wrong container of a pod, or None.
 
     There is no doubt about a container that the user has chosen.
@@ -75,7 +102,7 @@ def doubt(program: Program, pod: Pod) -> Doubt | None:
     if len(holders) != 1 or _is_chosen_by_user(program, pod, holders[0].name):
         return None
     (holder,) = holders
-    signs = candidates(program.workload, pod.spec)
+    signs = candidates(program.workload, pod.spec, devices)
     likely = next((name for name in signs if name != holder.name), "")
     if not likely:
         return None
@@ -84,27 +111,46 @@ def doubt(program: Program, pod: Pod) -> Doubt | None:
     # A stored workload can have its claim in a container for no other reason than the privilege.
     if other_rank < own_rank or (other_rank == own_rank and not holder.is_privileged):
         return None
-    is_agreed = agreed_reader(program.workload, pod.spec) == likely
+    is_agreed = _agreed(signs) == likely
     return Doubt(holder.name, likely, is_agreed and _is_part_of(likely, program.workload.name))
 
 
 def _is_chosen_by_user(program: Program, pod: Pod, name: str) -> bool:
-    if name in (pod.annotations.get(DEFAULT_CONTAINER), program.stated_container):
+    if name == program.stated_container:
         return True
     # `use` writes the container annotation even if the user has named no container. Without `use`,
-    # only the first container can get the claim by default.
-    is_default = name == pod.spec.containers[0].name != pod.annotations.get(CONTAINER_ANNOTATION)
+    # only the first container or kubectl's default container can get the claim by default.
+    defaults = pod.spec.containers[0].name, pod.annotations.get(DEFAULT_CONTAINER)
+    is_default = name in defaults and name != pod.annotations.get(CONTAINER_ANNOTATION)
     return not (program.templates or is_default)
+
+
+def _has_only_gamepads(devices: Devices) -> bool:
+    """Return whether each request has the preset "game", which is the only one with rumble."""
+    blocks = devices.config
+    return bool(blocks) and all("feedback" in block.parameters for block in blocks)
+
+
+def _has_no_gamepad(devices: Devices) -> bool:
+    """Return whether each request has the preset "kiosk", without the file jsN of a gamepad."""
+    words = [block.discovery for block in devices.config]
+    return bool(words) and all("udev" in given and "joydev" not in given for given in words)
 
 
 def _rank(name: str, signs: Signs) -> tuple[bool, ...]:
     return (*signs, not _HELPER.search(name))
 
 
-def _reaches_input(spec: PodSpec, container: Container) -> bool:
-    """A privileged container has the node's device files, and needs only udev to find them."""
-    has_udev = container.is_privileged and mounts_udev(spec, container)
-    return mounts_input(spec, container) or has_udev
+def _reaching_input(spec: PodSpec) -> list[str]:
+    """Return the names of the containers that mount input devices.
+
+    A privileged container has the node's device files, and needs only udev to find them.
+    """
+    return [
+        found.name
+        for found in spec.running_containers
+        if mounts_input(spec, found) or (found.is_privileged and mounts_udev(spec, found))
+    ]
 
 
 def _has_gpu(spec: PodSpec, container: Container) -> bool:

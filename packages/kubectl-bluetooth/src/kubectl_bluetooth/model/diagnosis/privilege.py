@@ -50,7 +50,7 @@ def warnings(
     `spec` is the spec of the container's pod, and `devices` is the `devices` field of the claim.
     """
     # A sidecar such as a VPN needs its privilege. `checks` says that its claim should move.
-    found = doubt(program, program.model_pod)
+    found = doubt(program, program.model_pod, devices)
     if found is not None and found.holder == container.name:
         return
     yield from _about_sdl(cluster, program, container, devices)

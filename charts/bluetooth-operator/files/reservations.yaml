@@ -1,5 +1,8 @@
 # Keeps the scheduler from giving a reserved device to another namespace, whose pod could not start
 # but would occupy the device. The operator enforces spec.reservedFor without this policy too.
+#
+# Only the claims that Kubernetes creates for a pod get the selector. The spec of a claim is
+# immutable, so a claim that a user has written could not be applied again without this policy.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
@@ -9,21 +12,37 @@ spec:
   failurePolicy: Ignore
   reinvocationPolicy: Never
   # A claim names no driver. So the policy runs for each DeviceClass, and changes only the requests
-  # for a class whose selectors mention this driver.
+  # for a class whose selectors mention this driver. The cache of a built-in kind can stop when a
+  # policy is deleted (Kubernetes issue 130887). The cache of DeviceClasses does not, because since
+  # 1.36 the quotas start it, unless DRAExtendedResource is off (pkg/quota/v1/evaluator/core/registry.go).
   paramKind: {apiVersion: resource.k8s.io/v1, kind: DeviceClass}
   matchConstraints:
     matchPolicy: Equivalent
     namespaceSelector: {}
     objectSelector: {}
     resourceRules:
-      # The spec of a claim is immutable. Applying the same manifest again therefore has to give the
-      # same selectors, which is why updates are changed too.
       - apiGroups: [resource.k8s.io]
         apiVersions: [v1]
         operations: [CREATE, UPDATE]
         resources: [resourceclaims]
         scope: "*"
   matchConditions:
+    - name: a-pod-owns-the-new-claim
+      expression: >-
+        oldObject != null ||
+        object.metadata.?ownerReferences.orValue([]).exists(o, o.apiVersion == 'v1' && o.kind == 'Pod')
+    # Release 0.7.0 also changed written claims, whose manifests still have to be appliable. No other
+    # update may match: the server encodes the claim again even for an empty patch (k8s.io/apiserver,
+    # mutating/patch/json_patch.go), and then refuses it if its parameters were stored with spaces.
+    - name: the-update-drops-the-selector
+      expression: >-
+        oldObject == null ||
+        [[oldObject, object].map(claim, claim.spec.?devices.?requests.orValue([]).map(r,
+        (has(r.exactly) ? [dyn(r.exactly)] : dyn(r.firstAvailable)).filter(o,
+        o.?selectors.orValue([]).exists(s, s.cel.expression ==
+        'device.attributes["bluetooth.liken.sh"].?reservedFor.orValue("' + request.namespace +
+        '") == "' + request.namespace + '"'))).flatten().size())]
+        .all(counts, counts[0] > counts[1])
     - name: class-is-requested
       expression: >-
         object.spec.?devices.?requests.orValue([]).exists(r,

@@ -28,8 +28,7 @@ def add_use_options(command: argparse.ArgumentParser) -> None:
     _add_preset_options(command)
     text = (
         "the container that gets the controllers; the default is the container that already"
-        " has them, else kubectl's default container; if it is not clear which one reads the"
-        " input, the command asks"
+        " has them; if it is not clear which one reads the input, the command asks"
     )
     add("--container", default="", metavar="NAME", help=text)
     text = (

@@ -95,7 +95,7 @@ def _run_for_claims(options: argparse.Namespace, kubectl: Kubectl, terminal: Ter
 
     given["selection"] = Selection(tuple(options.devices), **chosen)
     given["stated"] = frozenset({"device_class", "end_after"} & given.keys())
-    settings = {field.name: given[field.name] for field in fields(command.Options)}
+    settings = {field.name: given.get(field.name) for field in fields(command.Options)}
     return command.use(kubectl, terminal, command.Options(**settings))
 
 

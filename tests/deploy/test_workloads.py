@@ -376,6 +376,7 @@ def test_the_claim_of_a_game_asks_for_guests_and_keeps_room_until_the_options_ar
     def asked():
         (claim,) = home.items("resourceclaims")
         marks = claim["metadata"]["annotations"]
+        assert marks[f"{DRIVER}/switch-off-idle"] == "true"
         return [marks.get(f"{DRIVER}/{name}") for name in ("guests", "keep-room")]
 
     home.publish(on="hand")

@@ -7,6 +7,7 @@ import pytest
 import yaml
 from kubectl_bluetooth import __main__
 from kubectl_bluetooth.commands.use import preflight
+from kubectl_bluetooth.model.workloads import digest
 from kubectl_bluetooth.problem import Problem
 
 from tools.compatibility.samples.workloads import CASES, run_use
@@ -165,10 +166,14 @@ def test_a_printed_template_names_no_namespace_and_a_later_use_keeps_it(preset, 
 
 
 @pytest.mark.parametrize("stored", ["0.7.0"], indirect=True)
-def test_the_stated_defaults_do_not_rename_a_template(stored):
+def test_a_new_annotation_renames_a_template_but_the_stated_defaults_do_not(stored):
     objects = stored.json("use-hidraw")
     again = run_use(copy.deepcopy(objects), CASES["use-hidraw"].options)
-    assert again[0]["spec"] == objects[0]["spec"]
+    spec = objects[1]["spec"]
+    spec["metadata"]["annotations"] = {"bluetooth.liken.sh/switch-off-idle": "true"}
+    (entry,) = again[0]["spec"]["template"]["spec"]["resourceClaims"]
+    name = f"emulator-{digest(['deployment', 'emulator', spec])}"
+    assert entry["resourceClaimTemplateName"] == name
 
 
 @pytest.mark.parametrize("stored", having("use-hidraw.json"), indirect=True)

@@ -3,7 +3,7 @@
 import pytest
 from kubectl_bluetooth.commands.use import guest_option
 from kubectl_bluetooth.model.claims.selection import Selection
-from kubectl_bluetooth.model.kinds.claims import GUESTS, KEEP_ROOM
+from kubectl_bluetooth.model.kinds.claims import GUESTS, KEEP_ROOM, SWITCH_OFF
 from kubectl_bluetooth.problem import USAGE, Problem
 
 from .household import GAME, NAMES, household, template_with
@@ -37,9 +37,16 @@ def test_only_the_request_for_any_gamepads_of_a_game_takes_guests(named, options
     assert ("without a restart" in said) is takes_guests
 
 
+@pytest.mark.parametrize("case", CLAIMS)
+def test_each_claim_lets_idle_gamepads_be_switched_off_except_a_reader_and_one_with_an_end(case):
+    named, options, _ = CLAIMS[case]
+    expected = None if case in ("a reader", "an end") else "true"
+    assert template_with(*named, **options).claim_annotations.get(SWITCH_OFF) == expected
+
+
 def test_keep_room_changes_only_an_annotation_so_that_an_older_operator_prepares_the_claim():
     plain, roomy = template_with(players=3), template_with(players=3, keep_room=True)
-    assert roomy.claim_annotations == {GUESTS: "pad", KEEP_ROOM: "pad"}
+    assert roomy.claim_annotations == {GUESTS: "pad", KEEP_ROOM: "pad", SWITCH_OFF: "true"}
     assert roomy.devices == plain.devices
     assert roomy.name != plain.name
     assert Selection.of(roomy).command(GAME).endswith("--players 3 --keep-room")

@@ -30,6 +30,8 @@ class AllocatedClaim:
     marked: frozenset[str] = frozenset()
     # The UID of each of `pods`.
     pod_uids: tuple[str, ...] = ()
+    # Whether the claim asks the operator to switch off its idle gamepads.
+    switches_off: bool = False
 
 
 def allocated_claim(raw: Object, node: str) -> AllocatedClaim | None:
@@ -49,6 +51,7 @@ def allocated_claim(raw: Object, node: str) -> AllocatedClaim | None:
     if not results:
         return None
     namespace = metadata["namespace"]
+    annotations = metadata.get("annotations") or {}
     pods = [user for user in status.get("reservedFor", ()) if user["resource"] == "pods"]
     return AllocatedClaim(
         ClaimRef(namespace, metadata["name"], metadata["uid"]),
@@ -62,6 +65,7 @@ def allocated_claim(raw: Object, node: str) -> AllocatedClaim | None:
             )
         ),
         tuple(pod["uid"] for pod in pods),
+        switches_off=annotations.get(names.SWITCH_OFF_ANNOTATION) == "true",
     )
 
 

@@ -44,8 +44,8 @@ class Settings:
     values: Mapping[Key, str] = field(default_factory=dict)
     # One message for each line or entry that is ignored.
     problems: tuple[str, ...] = ()
-    # The default idle timeout of gamepads, in seconds; 0 for none.
-    gamepad_idle_timeout: int = 0
+    # The idle timeout of all gamepads in seconds, 0 for never, or None if the user has set none.
+    gamepad_idle_timeout: int | None = None
 
 
 def check(entries: Mapping[str, bytes]) -> Settings:
@@ -75,18 +75,18 @@ def check(entries: Mapping[str, bytes]) -> Settings:
         for key in (SHORTEST, LONGEST):
             del values[key]
             problems.append(f"{places[key]} The minimum is above the maximum.")
-    timeout = _idle_timeout(entries.get(IDLE_TIMEOUT, b""))
-    if timeout is None:
+    text = " ".join(line for _, _, line in _lines(entries.get(IDLE_TIMEOUT, b"")))
+    timeout = _idle_timeout(text)
+    if text and timeout is None:
         problems.append(
             f'The entry "{IDLE_TIMEOUT}" is left out. It must be 0, or a number of seconds from'
             f" {_IDLE_TIMEOUTS[0]} to {_IDLE_TIMEOUTS[-1]}, as text in UTF-8."
         )
-    return Settings(values, tuple(problems), timeout or 0)
+    return Settings(values, tuple(problems), timeout)
 
 
-def _idle_timeout(content: bytes) -> int | None:
-    """Parse the idle timeout in seconds. Return 0 for an empty entry, and None if it is invalid."""
-    text = " ".join(line for _, _, line in _lines(content)) or "0"
+def _idle_timeout(text: str) -> int | None:
+    """Parse the idle timeout in seconds. Return None if it is empty or invalid."""
     number = int(text) if re.fullmatch("[0-9]{1,9}", text) else None
     return number if number == 0 or number in _IDLE_TIMEOUTS else None
 

@@ -20,6 +20,8 @@ GUESTS = f"{GROUP}/guests"
 KEEP_ROOM = f"{GROUP}/keep-room"
 # The annotation of a claim that names the requests whose keyboards the operator reserves.
 RESERVE = f"{GROUP}/reserve"
+# The annotation with which a claim lets the operator switch off its idle gamepads.
+SWITCH_OFF = f"{GROUP}/switch-off-idle"
 
 
 def _selectors(owner: Object) -> tuple[str, ...]:

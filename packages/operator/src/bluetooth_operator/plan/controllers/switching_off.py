@@ -3,24 +3,35 @@
 Most gamepads switch off when their host ends the connection. The relay reports when a device is
 idle. A user requests a disconnection with the annotation `bluetooth.liken.sh/disconnect` on the
 Peripheral.
+
+Unless a user has set a timeout, a gamepad gets `DEFAULT_TIMEOUT` wherever no pod can end by that:
+
+* A gamepad that a claim has or borrows gets it if that claim asks for it with an annotation.
+* A free gamepad gets it from its connection or its release, whether somebody presses it or not.
+  The relay would have to read the gamepad to know that, and no program gets its presses anyway.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bluezclient import Reason
+from bluezclient import Address, Reason
 
 from ... import names
 from ...kinds.conditions import seconds
 from ...world import SwitchedOff, World
 from ..actions import SwitchOff
+from ..claims.loans import loan_of
+from ..claims.releases import is_claimed, released_at
+from ..claims.tolerations import survives_disconnection
 from .controller import Controller, controllers, is_connected, is_on_cable
 from .descriptions import is_gamepad
 
 # For this many seconds after such a disconnection, the node does not connect the device again. Some
 # devices look for their host for a while before they switch off.
 PAUSE = 60.0
+# After this many seconds without a press, the relay also gives a gamepad's player to another one.
+DEFAULT_TIMEOUT = 3600
 
 
 def switching_off(world: World) -> Iterator[SwitchOff]:
@@ -34,7 +45,7 @@ def switching_off(world: World) -> Iterator[SwitchOff]:
         if _request(world, controller) is not None:
             yield SwitchOff(*key, is_connected=_is_requested(world, controller))
         elif is_idle(world, controller):
-            yield SwitchOff(*key, idle_seconds=idle_timeout(world, controller))
+            yield SwitchOff(*key, idle_seconds=idle_timeout(world, controller) or DEFAULT_TIMEOUT)
 
 
 def _request(world: World, controller: Controller) -> str | None:
@@ -65,11 +76,22 @@ def _is_requested(world: World, controller: Controller) -> bool:
 
 
 def idle_timeout(world: World, controller: Controller) -> int:
-    """Return after how many seconds without use a controller is disconnected, or 0 for never.
+    """Return after how many seconds without use the relay has to report a controller as idle.
 
-    The Peripheral's `spec.idleTimeoutSeconds` takes precedence over the default, which applies only
-    to gamepads. The result is 0 if the controller is not connected, is on its cable, is shared with
-    the node, or has no valid Peripheral.
+    The result is 0 if the relay need not watch the controller.
+    """
+    timeout = _fixed_timeout(world, controller)
+    if timeout is not None:
+        return timeout
+    return DEFAULT_TIMEOUT if _claims_agree(world, controller.address) else 0
+
+
+def _fixed_timeout(world: World, controller: Controller) -> int | None:
+    """Return the idle timeout of a controller, 0 for never, or None if its claims decide.
+
+    The Peripheral's `spec.idleTimeoutSeconds` takes precedence over the ConfigMap, which applies
+    only to gamepads. The result is 0 if the controller is not connected, is on its cable, is shared
+    with the node, or has no valid Peripheral.
     """
     peripheral = world.objects.peripherals.get(controller.address)
     if peripheral is None or peripheral.problem or peripheral.spec.shared_with_node:
@@ -78,8 +100,37 @@ def idle_timeout(world: World, controller: Controller) -> int:
         return 0
     if peripheral.spec.idle_timeout_seconds is not None:
         return peripheral.spec.idle_timeout_seconds
-    default = world.settings.gamepad_idle_timeout
-    return default if default and is_gamepad(world, controller.address) else 0
+    return world.settings.gamepad_idle_timeout if is_gamepad(world, controller.address) else 0
+
+
+def _claims_agree(world: World, address: Address) -> bool:
+    """Return whether a gamepad's claim asks for switching it off, and no pod would end by that.
+
+    A claim that only watches the gamepad need not ask too. A guest follows the request that
+    borrows it.
+    """
+    loan = loan_of(world, address)
+    uses = [
+        (claim, allocation)
+        for claim in world.allocated or ()
+        for allocation in claim.allocations
+        if allocation.device == address.dashes
+        or (loan and loan.request == (claim.ref.uid, allocation.request))
+    ]
+    known = {claim.ref.uid for claim, _ in uses}
+    if any(claimed.claim.uid not in known for claimed in world.claims_on(address)):
+        return False
+    return any(claim.switches_off for claim, _ in uses) and all(
+        (claim.switches_off or allocation.admin_access)
+        and survives_disconnection(world, allocation)
+        for claim, allocation in uses
+    )
+
+
+def _is_free(world: World, address: Address) -> bool:
+    """Return whether it is certain that no claim has a device or borrows it."""
+    is_known = world.allocated is not None
+    return is_known and not is_claimed(world, address) and loan_of(world, address) is None
 
 
 def is_idle(world: World, controller: Controller) -> bool:
@@ -95,14 +146,19 @@ def is_idle(world: World, controller: Controller) -> bool:
 def _idle_deadline(world: World, controller: Controller) -> float | None:
     """Return the earliest time at which a controller may be disconnected for being idle.
 
-    The time is in seconds since the epoch. It is None if the relay does not report the controller
-    as idle, or if the controller has no idle timeout.
+    The time is in seconds since the epoch. It is None if the controller has no idle timeout, or if
+    the relay watches the controller and does not report it as idle.
     """
-    link = world.bluez.links.get((controller.adapter, controller.address))
-    if link is None or not world.relay_state(controller.address).idle:
+    address = controller.address
+    link = world.bluez.links.get((controller.adapter, address))
+    if link is None:
         return None
-    timeout = idle_timeout(world, controller)
-    return link.since + timeout if timeout else None
+    if timeout := idle_timeout(world, controller):
+        return link.since + timeout if world.relay_state(address).idle else None
+    if _fixed_timeout(world, controller) is None and _is_free(world, address):
+        released = max(released_at(world, address) or 0, world.last_lent.get(address, 0))
+        return max(link.since, released) + DEFAULT_TIMEOUT
+    return None
 
 
 def is_paused(world: World, controller: Controller) -> bool:

@@ -702,11 +702,12 @@ spec:
                   the device if nobody uses it. Most gamepads then switch off. The
                   value must be at least 10, or 0 for no timeout. If the field is
                   not set, a gamepad gets the value of gamepadIdleTimeoutSeconds in
-                  the ConfigMap bluetoothd, and other devices have no timeout. By
-                  default, gamepads have none either. The operator does not disconnect
-                  a device that is shared with the node or connected by cable. In
-                  a cluster with device taints, a pod is evicted if its claim does
-                  not tolerate the disconnection.
+                  the ConfigMap bluetoothd, and other devices have no timeout. Without
+                  that entry, a gamepad is disconnected after an hour if it is free,
+                  or if its claim asks for that and no pod would be evicted. The operator
+                  does not disconnect a device that is shared with the node or connected
+                  by cable. In a cluster with device taints, a timeout that you set
+                  evicts a pod whose claim does not tolerate the disconnection.
                 format: int32
                 maximum: 86400
                 minimum: 0

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+from typing import Any
+
 import pytest
 from uinputrelay import DesiredPeripheral
 from uinputrelay._inputs.addresses import HidDevice
 from uinputrelay._inputs.discovery import InputNode
-from uinputrelay._inputs.ownership import select_by_address
+from uinputrelay._inputs.ownership import NamedNode, select_by_address
 
 ADDRESS, ADAPTER = "A0:AB:51:33:B7:12", "04:4A:69:66:92:27"
 OTHER = "A0:AB:51:33:B7:13"
@@ -86,3 +89,47 @@ def test_one_hid_device_of_an_address_is_selected(
     assert [node.order for node in selection.nodes] == selected
     assert error in selection.error
     assert bool(error) == bool(selection.error)
+
+
+# The uniq of all nodes, the number of the named node, and then for each scan the numbers of the
+# nodes that exist, with the number of the node that is mirrored.
+STORIES = {
+    "the second twin": ("", 2, [((1, 2), 2), ((2,), 2), ((), None), ((3,), None), ((3, 4), 4)]),
+    "the first twin": ("", 1, [((1, 2), 1), ((2,), None), ((), None), ((3,), 3), ((3, 4), 3)]),
+    "twins with a uniq": ("A", 1, [((1, 2), 1), ((2,), None), ((3, 4), 3)]),
+    "twins that return between two scans": ("", 2, [((1, 2), 2), ((3, 4), 4)]),
+    "only the named twin reconnects": ("", 1, [((1, 2), 1), ((2,), None), ((2, 3), 3)]),
+    "only the other twin reconnects": ("", 2, [((1, 2), 2), ((2, 3), 2), ((3,), None), ((3, 4), 4)]),
+    "a twin that comes later": ("", 1, [((1,), 1), ((1, 2), 1), ((2,), None), ((2, 3), 3)]),
+    "a new link before the old one ends": ("A", 1, [((1,), 1), ((1, 2), 1), ((2,), 2)]),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("uniq", "number", "scans"), STORIES.values(), ids=STORIES)
+def test_a_named_node_is_not_confused_with_its_twin(
+    uniq: str, number: int, scans: list[tuple[tuple[int, ...], int | None]]
+) -> None:
+    def nodes(*numbers: int) -> list[InputNode]:
+        return [_node(order, None, uniq) for order in numbers]
+
+    named = NamedNode(_node(number, None, uniq), nodes(*scans[0][0]))
+    for existing, mirrored in scans:
+        assert named.follow(nodes(*existing)) == (nodes(mirrored) if mirrored else []), existing
+
+
+@pytest.mark.parametrize(
+    ("uniq", "changes", "is_same"),
+    [
+        ("", {"phys": "another socket"}, False),
+        ("", {"name": "Another Pad"}, False),
+        ("", {"uniq": "A"}, False),
+        ("A", {"uniq": "B"}, False),
+        ("A", {"phys": "another socket"}, True),
+    ],
+)
+def test_a_named_node_returns_with_its_uniq_or_else_with_its_phys(
+    uniq: str, changes: dict[str, Any], is_same: bool
+) -> None:
+    first = _node(1, None, uniq)
+    later = replace(_node(2, None, uniq), **changes)
+    assert NamedNode(first, [first]).follow([later]) == ([later] if is_same else [])

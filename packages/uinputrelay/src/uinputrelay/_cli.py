@@ -27,7 +27,7 @@ from ._forwarding.thread import COMPILED
 from ._handover.store import DescriptorStore
 from ._health import DIRECTORY
 from ._inputs.discovery import Discovery, InputNode
-from ._inputs.ownership import Selection
+from ._inputs.ownership import NamedNode, Selection
 from ._inputs.source import snapshot_of
 from ._kernel.ioctls import require_64_bits
 from ._mirrors.spec import can_rumble
@@ -105,7 +105,8 @@ def _parser() -> argparse.ArgumentParser:
 MIRROR_HELP = """
 Prints the path of the mirror and forwards events until SIGINT or SIGTERM. The mirror stays when the
 device disconnects, with all keys released. Forwarding continues when a device with the same name
-and uniq (or phys, if it has no uniq) connects. Other programs can still read the input node, unless
+and uniq (or phys, if it has no uniq) connects. If several such nodes return together, as on an
+adapter for two players, their order decides. Other programs can still read the input node, unless
 --exclusive is given.
 
   uinputrelay mirror /dev/input/event3
@@ -340,11 +341,16 @@ def _mirror(options: argparse.Namespace) -> int:
     if options.node is None and options.stored is None:
         print("uinputrelay: specify an input node or --from FILE", file=sys.stderr)
         return 2
-    device = _find(options.node) if options.node else None
+    named = _find(options.node) if options.node else None
     if options.stored:
         snapshot = _read_snapshot(options.stored)
-    elif device is not None:
-        snapshot = snapshot_of(device.path, device.identity)
+    elif named is not None:
+        snapshot = snapshot_of(named.node.path, named.node.identity)
+    if named is not None and options.stored and named.node.name != snapshot.name:
+        raise InvalidValueError(
+            f"{options.node} is {named.node.name!r}, but {options.stored} describes"
+            f" {snapshot.name!r}"
+        )
     if options.rumble and not (IS_INSTALLED and can_rumble(snapshot)):
         why = f"{snapshot.name!r} cannot rumble" if IS_INSTALLED else NOT_INSTALLED
         print(f"uinputrelay: {why}", file=sys.stderr)
@@ -355,10 +361,9 @@ def _mirror(options: argparse.Namespace) -> int:
     def select(
         _: DesiredPeripheral, input_nodes: Sequence[InputNode], __: Container[str]
     ) -> Selection:
-        named = (node for node in input_nodes if node.name == snapshot.name)
-        return Selection(
-            [node for node in named if device is None or _is_same_device(device, node)]
-        )
+        if named is not None:
+            return Selection(named.follow(input_nodes))
+        return Selection([node for node in input_nodes if node.name == snapshot.name])
 
     peripheral = DesiredPeripheral(
         "STANDALONE",
@@ -379,25 +384,16 @@ def _print_json(observed: Observed) -> None:
         print(node.to_json(), flush=True)
 
 
-def _find(path: str) -> InputNode:
+def _find(path: str) -> NamedNode:
     """Return the input node at a path, which may be a symbolic link. Raises OSError."""
     Path(path).stat()
     resolved = Path(path).resolve()
     with closing(Discovery("")) as discovery:
-        for node in discovery.scan():
-            if Path(node.path) == resolved:
-                return node
+        input_nodes = discovery.scan()
+    for node in input_nodes:
+        if Path(node.path) == resolved:
+            return NamedNode(node, input_nodes)
     raise FileNotFoundError(2, "not an evdev node", path)
-
-
-def _is_same_device(before: InputNode, node: InputNode) -> bool:
-    """Return whether two input nodes belong to the same physical device.
-
-    The nodes are compared by uniq, or by phys (the port) if neither node has a uniq.
-    """
-    if before.uniq or node.uniq:
-        return before.uniq == node.uniq
-    return before.phys == node.phys
 
 
 def _run_until_stopped(engine: Engine, desired: DesiredState, *, print_path: bool) -> None:

@@ -10,6 +10,7 @@ One device at a time is mirrored as a peripheral:
 * A HID device whose address is unconfirmed waits until it reconnects (see ``addresses.py``).
 
 An input node without a HID device belongs to no peripheral, because nothing proves its address.
+Only the command ``mirror`` selects such a node, with ``NamedNode``.
 """
 
 from __future__ import annotations
@@ -76,3 +77,38 @@ def _reason(waiting: HidDevice, chosen: HidDevice | None) -> str:
         f"HID device {waiting.name} is not mirrored while {chosen.name}, which has the same "
         "address, is connected"
     )
+
+
+class NamedNode:
+    """Follows the input node that a user has named by its path, across reconnections.
+
+    Nodes are twins if they have the same name, and the same uniq or, without one, the same phys. An
+    adapter for two players has twins, which differ only in their order of registration. So each
+    twin keeps its place for as long as it exists, and new nodes fill the vacant places in order.
+    """
+
+    def __init__(self, node: InputNode, input_nodes: Sequence[InputNode]) -> None:
+        self.node = node
+        self._places = list(self._twins(input_nodes))  # sysfs paths
+        self._own_place = self._places.index(node.sysfs_path)
+
+    def follow(self, input_nodes: Sequence[InputNode]) -> list[InputNode]:
+        """Return a list with the node that is in the named node's place now, or an empty list."""
+        twins = self._twins(input_nodes)
+        new = [path for path in twins if path not in self._places]
+        for place, path in enumerate(self._places):
+            if new and path not in twins:
+                self._places[place] = new.pop(0)
+        # With a uniq, a further node can be the same device, whose old link has not timed out yet.
+        if not self.node.uniq:
+            self._places += new
+        return [node for path, node in twins.items() if path == self._places[self._own_place]]
+
+    def _twins(self, input_nodes: Sequence[InputNode]) -> dict[str, InputNode]:
+        """Return the nodes that look like the named one, by sysfs path."""
+        return {
+            node.sysfs_path: node
+            for node in input_nodes
+            if (node.name, node.uniq) == (self.node.name, self.node.uniq)
+            if node.uniq or node.phys == self.node.phys
+        }

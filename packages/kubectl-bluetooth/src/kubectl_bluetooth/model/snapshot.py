@@ -319,12 +319,8 @@ class Snapshot:
             known = self.paired(device.name)
             if known.name not in names or known.is_blocked or known.is_deleted:
                 return device
-            attributes = dict(device.attributes)
-            attributes.pop("unavailable", None)
-            if known.input_kind:  # without device taints, the operator hides the kind
-                attributes["inputKind"] = known.input_kind
             taints = tuple(taint for taint in device.taints if taint.key != _NO_INPUT_NODE)
-            return Device(device.name, attributes, taints)
+            return Device(device.name, as_available(device.attributes, known), taints)
 
         peripherals = {
             name: replace(known, is_shared=False) if name in names else known
@@ -478,6 +474,21 @@ class Snapshot:
 def _is_for_sleep(taint: Taint) -> bool:
     """Return whether the operator removes a taint as soon as the controller connects."""
     return taint.key == f"{GROUP}/disconnected" or taint.value == "toleration-expired"
+
+
+def as_available(attributes: Mapping[str, Any], known: Peripheral) -> dict[str, Any]:
+    """Return the attributes that an unavailable controller would have if pods could get it.
+
+    Without device taints, the operator hides the input of such a controller from the scheduler, and
+    sets its `inputKind` to "unavailable". The Peripheral still describes that input.
+    """
+    available = {name: value for name, value in attributes.items() if name != "unavailable"}
+    if available.get("inputKind") == "unavailable":
+        del available["inputKind"]
+        available |= dict.fromkeys(("input", *known.inputs), True)
+    if known.input_kind:
+        available["inputKind"] = known.input_kind
+    return available
 
 
 def as_attribute(name: str) -> str:

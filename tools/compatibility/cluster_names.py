@@ -6,9 +6,9 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
-import inputid
 import yaml
 from bluetooth_operator import names
+from bluetooth_operator.spelling import FLAGS
 from bluezclient import Reason, classify
 from draplugin import Device, PrometheusRecorder
 from prometheus_client import CollectorRegistry
@@ -45,12 +45,12 @@ def _fields(path: str, schema: dict[str, Any]) -> Iterator[Item]:
 def attributes(devices: Iterable[Device]) -> Iterator[Item]:
     """Yield the name and type of each device attribute, and each majorClass and minorClass value.
 
-    Together, the given devices have to carry every attribute.
+    Together, the given devices have to carry every attribute that is not a flag.
     """
     published = {
         name: type(value) for device in devices for name, value in device.attributes.items()
     }
-    for name, type_ in (published | dict.fromkeys(inputid.CLASSES, bool)).items():
+    for name, type_ in (published | dict.fromkeys(FLAGS, bool)).items():
         yield Item("attribute", name, type_.__name__)
     for class_word in range(0, 1 << 13, 4):
         unpacked = classify.class_of_device(class_word)

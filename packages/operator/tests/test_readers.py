@@ -99,10 +99,12 @@ def status(world):
 @pytest.mark.parametrize("name", WITH_LETTERS)
 def test_no_pod_gets_a_shared_device_with_letters(name, kind, has_taints):
     world = world_with(WITH_LETTERS[name], sharedWithNode=True, inputKind=kind)
-    world = replace(world, taints_supported=has_taints)
+    stored = {PAD.dashes: plan(world).devices[0].taints} if has_taints else {}
+    world = replace(world, taints_supported=has_taints, published_taints=stored)
     device = plan(world).devices[0]
     assert device.attributes["unavailable"] == "sharedWithNode"
     assert (device.attributes["inputKind"] == "unavailable") != has_taints
+    assert device.attributes.keys().isdisjoint({"input", "key", "keyboard"}) != has_taints
     assert [taint.key for taint in device.taints] == [NO_INPUT_NODE]
     for claim in (claim_of("games"), claim_of("games", admin_access=True)):
         assert refusal(world, claim).startswith("SharedWithNode: ")

@@ -11,6 +11,7 @@ from bluetooth_operator.plan.radios.not_ready_reasons import radio_problem
 from bluetooth_operator.world import Uninstall
 from bluezclient import Address
 from draplugin import Device, Taint
+from uinputrelay import Observed
 
 DISCONNECTED = Taint("bluetooth.liken.sh/disconnected", "NoExecute")
 NO_NODE = Taint("bluetooth.liken.sh/no-input-node", "NoSchedule")
@@ -41,7 +42,6 @@ def test_a_connected_pad_has_attributes_from_bluetoothd_and_its_input_nodes(buil
                 "lights": True,
                 "hidraw": True,
                 "inputKind": "gamepad",
-                "commonLayout": False,  # this pad lacks most controls of a DualSense
             },
         ),
         Device(
@@ -106,7 +106,6 @@ def test_a_pad_stays_listed_by_its_stored_bond_when_its_radio_is_unplugged(build
         "lights": True,
         "hidraw": True,
         "inputKind": "gamepad",
-        "commonLayout": False,
     }
     assert pad.taints == (DISCONNECTED, NO_NODE)
     assert bus.taints == (Taint("bluetooth.liken.sh/disconnected", "NoSchedule"),)
@@ -215,20 +214,41 @@ def test_an_unplugged_radio_with_a_bond_keeps_its_tainted_bus_beside_another_rad
     assert buses[f"{build.radio_address.dashes}-media"].taints
 
 
-@pytest.mark.parametrize("taints", [True, False], ids=["with taints", "without taints"])
+STORED = {"published_taints": {"a0-ab-51-33-b7-12": (NO_NODE,)}}
+SERVERS = {
+    "it has stored a taint": (STORED, False),
+    "it drops taints": ({"taints_supported": False}, True),
+    "it has not got a taint yet": ({}, True),
+}
+
+
+@pytest.mark.parametrize(("server", "hides"), SERVERS.values(), ids=SERVERS)
 @pytest.mark.parametrize(
-    ("spec", "reason"),
-    [({}, None), ({"trusted": False}, "blocked"), ({"deleting": True}, "unpairing")],
+    ("spec", "reason"), [({"trusted": False}, "blocked"), ({"deleting": True}, "unpairing")]
 )
-def test_a_device_that_no_new_claim_should_get_says_so_and_loses_no_attribute(
-    build, spec, reason, taints
+def test_no_class_selects_an_unavailable_device_unless_a_taint_protects_it(
+    build, spec, reason, server, hides
 ):
     def attributes(**spec):
         cluster = build.cluster(peripherals=[build.peripheral_object(**spec)])
-        world = build.world(device=build.pad(), cluster=cluster, taints_supported=taints)
-        return devices(world)[0].attributes
+        return devices(build.world(device=build.pad(), cluster=cluster, **server))[0].attributes
 
-    found = attributes(**spec)
-    assert found.keys() >= attributes().keys()
-    assert found.get("unavailable") == reason
-    assert found["inputKind"] == ("unavailable" if reason and not taints else "gamepad")
+    expected = {**attributes(), "unavailable": reason}
+    assert (expected["input"], expected["joystick"], expected["inputKind"]) == (
+        True,
+        True,
+        "gamepad",
+    )
+    if hides:
+        del expected["input"], expected["joystick"]
+        expected["inputKind"] = "unavailable"
+    assert attributes(**spec) == expected
+
+
+def test_no_class_selects_a_blocked_device_that_has_never_connected(build):
+    cluster = build.cluster(peripherals=[build.peripheral_object(trusted=False)])
+    world = build.world(
+        device=build.pad(), cluster=cluster, relay=Observed(()), taints_supported=False
+    )
+    found = devices(world)[0].attributes
+    assert (found["unavailable"], "input" in found) == ("blocked", False)

@@ -291,7 +291,6 @@ async def test_every_other_attribute_is_present_only_when_bluez_reports_the_fact
         "key": True,
         "mouse": True,
         "inputKind": "remote",
-        "commonLayout": False,
     }
     await wait_for_attributes(sleeping_gamepad, of_gamepad)
     await wait_for_attributes(remote, of_remote)

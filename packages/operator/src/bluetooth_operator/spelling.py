@@ -23,7 +23,9 @@ _PROFILES = (
     "audioSink audioSource avrcpTarget avrcpController handsfree headset input battery serialPort"
 )
 FLAGS = (
-    *("connected", "rumble", "lights", "hidraw", *inputid.CLASSES, *_PROFILES.split()),
+    *("connected", "rumble", "lights", "hidraw", "commonLayout"),
+    *inputid.CLASSES,
+    *_PROFILES.split(),
     *(f"service{name}" for name in _SERVICES.split()),
 )
 

@@ -16,7 +16,7 @@ from bluetooth_operator.kinds.resources import ADAPTERS, PERIPHERALS
 from bluezclient import Address
 from draplugin.kube import RESOURCESLICES, SECRETS, Object
 
-from .conftest import NODE, RADIO, System
+from .conftest import NODE, PAD, RADIO, System
 from .test_operator import HCI0, pair, prepare, reason, taints, taints_of
 
 pytestmark = [pytest.mark.api, pytest.mark.quick]
@@ -169,6 +169,31 @@ async def test_names_and_flags_are_unpacked_from_the_class_of_device_and_the_ser
     # The slice is first. A Peripheral that is created during the cleanup would reach the next test.
     for address in rows:
         await system.wait_for(PERIPHERALS, address.dashes, lambda _: True)
+
+
+async def test_a_blocked_controller_is_never_offered_without_a_taint(system: System) -> None:
+    """A restarted operator does not know yet whether the API server stores taints."""
+
+    def pad_in(found: Object) -> Object:
+        return next(device for device in found["spec"]["devices"] if device["name"] == PAD.dashes)
+
+    def is_settled(found: Object) -> bool:
+        pad = pad_in(found)
+        is_offered = "input" in pad["attributes"]
+        return "unavailable" in pad["attributes"] and is_offered == ("taints" in pad)
+
+    system.start()
+    await pair(system)
+    await system.api.patch(PERIPHERALS, PAD.dashes, {"spec": {"trusted": False}})
+    await system.wait_for(RESOURCESLICES, SLICE, is_settled)
+    await system.stop()
+    await system.api.delete(RESOURCESLICES, SLICE)
+    system.start()
+    first = await system.wait_for(
+        RESOURCESLICES, SLICE, lambda it: taints_of(it, PAD.dashes) is not None
+    )
+    assert "input" not in pad_in(first)["attributes"] or "taints" in pad_in(first)
+    await system.wait_for(RESOURCESLICES, SLICE, is_settled)
 
 
 @pytest.mark.newer_kubernetes("device taints")

@@ -77,7 +77,8 @@ def _refuse_wrong_reader(world: World, claim: Claim, address: Address) -> None:
         message = f"The operator has not read the Peripheral of {address} yet. It is starting."
         raise Refused(message, "ApiUnavailable")
     if is_keyboard_of_node(world, address):
-        raise Refused(shared_message(address), "SharedWithNode")
+        message = f"A new pod can get another controller. {shared_message(address)}"
+        raise Refused(message, "SharedWithNode")
     if reserved_for(world, address) not in ("", claim.namespace):
         raise Refused(reserved_message(world, address, claim.namespace), "Reserved")
 

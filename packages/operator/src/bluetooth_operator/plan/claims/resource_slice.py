@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+import inputid
 from bluezclient import Address, DeviceDescription, classify
 from draplugin import AttributeValue, Device, Taint, cut_string
 from uinputrelay import Snapshot, can_rumble, has_common_layout, has_hidraw, shown_by
@@ -40,6 +41,7 @@ _SERVICES = (
     "telephony",
     "information",
 )
+_INPUT_ATTRIBUTES = frozenset({"input", "inputKind", *inputid.CLASSES})
 
 
 def devices(world: World) -> tuple[Device, ...]:
@@ -106,20 +108,29 @@ def device_of(world: World, controller: Controller) -> Device:
         **{name: value for name, value in limits.items() if value},
         **_description_attributes(description_of(controller), alias),
         **dict.fromkeys(classes_of(world, controller), True),
-        **_feedback_attributes(snapshots_of(world, controller)),
+        **_feature_attributes(snapshots_of(world, controller)),
     }
     if input_kind := input_kind_of(world, controller.address):
         attributes["inputKind"] = input_kind
-        attributes["commonLayout"] = any(map(has_common_layout, snapshots_of(world, controller)))
-    if unavailable and input_kind and not world.taints_supported:
-        # Nothing else keeps the scheduler from giving the controller to a claim that does not know
-        # the attribute `unavailable`. A missing attribute would make selectors fail with an error.
-        attributes["inputKind"] = "unavailable"
+    # An unavailable controller has a taint, but only a stored taint proves that it has an effect.
+    if unavailable and not (world.taints_supported and world.published_taints):
+        attributes = _without_input(attributes)
     return Device(
         name=controller.address.dashes,
         attributes=attributes,
         taints=tuple(taints_of(world, controller)),
     )
+
+
+def _without_input(attributes: dict[str, AttributeValue]) -> dict[str, AttributeValue]:
+    """Return the attributes of a controller without those by which DeviceClasses select input.
+
+    Without taints, nothing else keeps the scheduler from giving the controller to a claim that does
+    not know the attribute `unavailable`. `inputKind` gets a value that no claim asks for, so that a
+    selector that reads it without `has()` does not fail with an error.
+    """
+    others = {name: value for name, value in attributes.items() if name not in _INPUT_ATTRIBUTES}
+    return attributes if others == attributes else {**others, "inputKind": "unavailable"}
 
 
 def _why_unavailable(world: World, controller: Controller) -> str:
@@ -131,11 +142,12 @@ def _why_unavailable(world: World, controller: Controller) -> str:
     return "sharedWithNode" if is_keyboard_of_node(world, controller.address) else ""
 
 
-def _feedback_attributes(snapshots: Sequence[Snapshot]) -> dict[str, AttributeValue]:
+def _feature_attributes(snapshots: Sequence[Snapshot]) -> dict[str, AttributeValue]:
     known = {
         "rumble": any(map(can_rumble, snapshots)),
         "lights": any(map(shown_by, snapshots)),
         "hidraw": any(map(has_hidraw, snapshots)),
+        "commonLayout": any(map(has_common_layout, snapshots)),
     }
     return {name: True for name, is_offered in known.items() if is_offered}
 

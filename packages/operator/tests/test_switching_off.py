@@ -14,7 +14,7 @@ from bluetooth_operator.plan.controllers.switching_off import PAUSE, switching_o
 from bluetooth_operator.plan.plan import plan
 from bluetooth_operator.plan.usage.connecting import connections
 from bluetooth_operator.settings.validation import Settings, check
-from bluetooth_operator.world import SwitchedOff
+from bluetooth_operator.world import Preparation, SwitchedOff
 from bluezclient import Reason
 from uinputrelay import Observed, PeripheralState
 
@@ -148,7 +148,7 @@ FREE = {
         HOUR - 5,
     ),
     "it has just been a guest": ({"last_lent": {PAD: NOW - 10}}, HOUR - 10),
-    "a claim is being prepared": ({"being_prepared": frozenset({PAD})}, None),
+    "a claim is being prepared": ({"preparing": (Preparation(controllers={PAD}),)}, None),
     "the claims are not known": ({"allocated": None}, None),
     "a remote": ({"device": UNKNOWN, "node": REMOTE_NODE}, None),
     "shared with the node": ({"spec": {"sharedWithNode": True}}, None),

@@ -245,6 +245,19 @@ async def test_annotations_that_change_under_a_running_pod_have_no_effect(node, 
     assert await node.prepare(claim(later, HIGH)) == devices
 
 
+async def test_a_real_device_with_the_address_of_a_vacant_player_is_not_that_player(node, build):
+    await node.prepare(claim(ROOM, HIGH))
+    second, third = (player.address for player in node.world.vacant)
+    stranger = build.pad(address=second, path=f"/org/bluez/hci0/{second}")
+    devices = {**node.world.bluez.devices, stranger.path: stranger}
+    bonds = [*node.world.objects.bonds.values(), replace(build.stored(), device=second)]
+    bluez = replace(node.world.bluez, devices=devices)
+    desired = desired_state(replace(node.world, bluez=bluez, cluster=build.cluster(bonds=bonds)))
+    (listed,) = (it for it in desired.peripherals if it.address == second.colons)
+    assert {it.types for it in listed.nodes} == {frozenset()}, "the relay forwards nothing of it"
+    assert desired.player_groups == ((HIGH.colons, third.colons),)
+
+
 async def test_the_vacant_mirrors_end_with_their_claim(node):
     await node.prepare(claim(ROOM, HIGH))
     await node.handler.unprepare(REF)

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from ...claims.prepared import PreparedController
 from ...world import World, derived
+from ..controllers.controller import controllers
 from .readers import may_forward
 
 
@@ -25,7 +26,10 @@ def seats_by_request(world: World) -> Mapping[Request, Sequence[PreparedControll
     gamepad whose input is withheld, which must not feed the mirror of another gamepad.
     """
     seats: dict[Request, list[PreparedController]] = {}
-    members = (*world.prepared, *(player for player in world.vacant if player.nodes))
+    # A device can choose the address of a vacant player, and may belong to another claim.
+    real = {controller.address for controller in controllers(world)}
+    vacant = (player for player in world.vacant if player.nodes and player.address not in real)
+    members = (*world.prepared, *vacant)
     for claimed in sorted(members, key=lambda claimed: claimed.place or 0):
         if not may_forward(world, claimed.address):
             continue

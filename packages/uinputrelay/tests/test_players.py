@@ -198,6 +198,19 @@ def test_a_button_that_is_down_before_the_relay_reads_reaches_only_player_1(rela
     assert relay.held == {"A": {SOUTH}}
 
 
+def test_a_press_that_is_held_back_ends_with_its_connection(relay):
+    relay.devices["B"].current = replace(AT_REST, keys=frozenset({SOUTH}))
+    relay.connect("B")
+    assert relay.nodes["B"].holds_press
+    relay.switch_off("B")
+    relay.devices["B"].current = AT_REST
+    relay.connect("B")
+    relay.update()
+    assert (relay.seats, relay.nodes["B"].holds_press) == ("ABC", False)
+    assert relay.send("B", [(1, EAST, 1), SYN]) == "A"
+    assert relay.held == {"A": {EAST}}
+
+
 def test_a_drifting_stick_takes_no_player_and_keeps_none(relay):
     relay.connect("A")
     relay.wait(REST - 1)

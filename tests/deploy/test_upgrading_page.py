@@ -4,11 +4,11 @@ import re
 
 import pytest
 
-from harness import releases
 from harness.cluster.namespace import NAMESPACE
 from harness.pages import ROOT, block, section
 from harness.waiting import wait_until
 from tools import conda
+from tools.images.earlier import check_out, releases
 from tools.manifests import KUBECTL_PAGE, UNINSTALL_PAGE
 
 from .test_install_page import (
@@ -40,7 +40,9 @@ def kubectl(empty_cluster):
 
 @pytest.fixture(scope="module")
 def earlier(tmp_path_factory):
-    return releases.check_out("0.7.0", tmp_path_factory.mktemp("earlier"))
+    folder = tmp_path_factory.mktemp("earlier")
+    check_out(releases()["0.7.0"], folder)
+    return folder
 
 
 @pytest.fixture(params=["helm", "helm 3"])

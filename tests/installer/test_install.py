@@ -8,10 +8,10 @@ from collections.abc import Callable
 
 import pytest
 
-from harness import releases
 from harness.cluster.namespace import ANNOTATIONS, LABELS, NAMESPACE
 from harness.pages import block
 from harness.scenario.installer import BOOT_ID, NAME, RADIO_LABEL, InstallerNode, tags
+from tools.images.earlier import check_out, releases
 from tools.manifests import CRDS, INSTALL
 
 pytestmark = [pytest.mark.api, pytest.mark.timeout(900)]
@@ -70,8 +70,7 @@ def test_an_update_from_0_7_0_and_its_rollback_keep_the_namespace(node):
         daemonsets = node.kubectl.get("daemonsets", "-n", NAMESPACE)["items"]
         return [item["spec"]["template"] for item in daemonsets], "/uninstall." in bindings
 
-    earlier = releases.check_out("0.7.0", node.clone / "earlier")
-    shutil.copytree(node.clone / "packages", earlier / "packages")
+    check_out(releases()["0.7.0"], node.clone / "earlier")
     before = install("./earlier")
     assert before[1]
     pods, has_binding = install(".")

@@ -119,6 +119,8 @@ def test_a_yaml_document_with_too_many_values_is_refused(monkeypatch):
     monkeypatch.setattr(_yaml, "MAX_VALUES", 100)  # the real limit takes several seconds
     (document,) = read_documents("a: [" + "{}," * 100 + "1]")
     assert document.problem == _yaml.TOO_MANY
+    *read, last = read_documents("a: 1\n---\n" * 100)
+    assert (len(read), last.problem) == (33, _yaml.TOO_MANY)
 
 
 FILES = {

@@ -33,6 +33,8 @@ VALUES = [
     *("|\n  a\n  b\n", ">-\n  a\n\n  b\n", "|+\n  a\n\n", "a\n  b", "a: b", "@a", "a # c", "a#c"),
     *("[&a {x: 1}, *a]", "*missing", "\ta", "a\t", "Пульт 🎮", "a\x07"),
     *("[&a {x: 1}, {<<: *a, x: 2}]", "{<<: [{x: 1}, {x: 2}]}"),
+    *("!!binary aGk=", "!own 1", "[&a 1, &a 2, *a]", "&a [*a]", "{~: 1}", "{x: 2, <<: {x: 1}}"),
+    *("!!timestamp b", "!!timestamp 2020-01-01"),
     *("{<<: 1}", "{'<<': 1}", "\n\t- a", "[a"),
 ]
 TEXTS = [
@@ -79,15 +81,8 @@ MISREAD_BY_KUBECTL = [
     f"{HEAD}---\n{JSON % 1}{JSON % 2}".encode(),
     f"{HEAD}---\n{OTHER}".replace("\n", "\r").encode(),
     f"{HEAD}v: é".encode("cp1252"),
+    (JSON % '"é"').encode("cp1252"),
 ]
-# The values in which PyYAML differs from kubectl. None means that the file is refused.
-AS_PYYAML = {
-    "!!binary aGk=": None,
-    "!own 1": None,
-    "[&a 1, &a 2, *a]": None,
-    "{~: 1}": {"null": 1},
-    "{x: 2, <<: {x: 1}}": {"x": 2},
-}
 
 
 def own(data):
@@ -127,12 +122,6 @@ def test_a_file_has_the_values_that_kubectl_reads(data, real_kubectl, tmp_path):
 @pytest.mark.parametrize("data", MISREAD_BY_KUBECTL)
 def test_a_file_of_which_kubectl_would_lose_a_part_is_refused(data):
     assert own(data) is None
-
-
-@pytest.mark.parametrize(("text", "value"), AS_PYYAML.items())
-def test_the_values_that_differ_from_those_of_kubectl(text, value):
-    found = own(f"{HEAD}v: {text}".encode())
-    assert (found and found[0]["v"]) == value
 
 
 CLEAN = f"{HEAD}address: 11:22:33:44:55:00\n\nday: 2020-01-01\n---\n{OTHER}v: |\n  é\n    b\n"

@@ -240,7 +240,8 @@ def test_every_object_is_reported_with_file_and_line_whatever_the_others_are(
         - metadata: {name: two}
           spec: 1
         """
-    reports = report(tmp_path, CLASS_IN_YAML, "\na: [\n", listed, "\n- 1\n", CLASS_IN_YAML)
+    broken, array = "\nresourceClaims: [\n", "\n- kind: DeviceClass\n"
+    reports = report(tmp_path, CLASS_IN_YAML, broken, listed, array, CLASS_IN_YAML)
     found = [(r["line"], r["kind"], r["name"], r["accepted"]) for r in reports]
     assert found == [
         (2, "DeviceClass", "gpu", True),
@@ -250,6 +251,35 @@ def test_every_object_is_reported_with_file_and_line_whatever_the_others_are(
         (18, "", "", False),
         (20, "DeviceClass", "gpu", True),
     ]
+
+
+# What else a repository has -> the exit status of lint for the folder, which has a valid class.
+NEIGHBOURS = {
+    "an anchor that is defined twice": (b"a: &x 1\nb: &x 2\n", 0),
+    "a chart": (b"apiVersion: v2\nname: game\n", 0),
+    "a template of a chart": (b"kind: Service\nmetadata:\n  {{- include 'a' . }}\n", 0),
+    "a JSON patch": (b"- {op: add, path: /spec/resourceClaims, value: []}\n", 0),
+    "a comment in Windows-1252": (b"kind: ConfigMap  # caf\xe9\napiVersion: v1\n", 0),
+    "JSON with a comment": (b'{\n  // a comment\n  "a": [1,]\n  "b": 2\n}', 0),
+    "a claim in Windows-1252": (b"kind: ResourceClaim  # caf\xe9\n", 1),
+    "a claim with a tab": (b"apiVersion: resource.k8s.io/v1\nspec:\n\ta: 1\n", 1),
+    "a claim without a kind": (b"spec: {devices: {requests: [{deviceClassName: a}]}}", 1),
+    "a broken pod with claims": (b"kind: Pod\nspec:\n  resourceClaims: [\n", 1),
+    "a claim in UTF-16 after UTF-8": (b"a: 1\n---\n" + "kind: ResourceClaim".encode("utf-16"), 1),
+}
+
+
+@pytest.mark.parametrize(("data", "status"), NEIGHBOURS.values(), ids=NEIGHBOURS)
+def test_only_a_document_about_devices_can_fail_a_run(tmp_path, data, status):
+    (tmp_path / "class.yaml").write_text(textwrap.dedent(CLASS_IN_YAML))
+    (tmp_path / "other.yaml").write_bytes(data)
+    assert main(["lint", str(tmp_path)]) == status
+
+
+def test_without_any_object_to_check_lint_names_an_unreadable_one(tmp_path, capsys):
+    (tmp_path / "a.yaml").write_text("a:\n\tb: 1")
+    assert main(["lint", str(tmp_path)]) == 2
+    assert "a.yaml:2: not read: while scanning" in capsys.readouterr().err
 
 
 def test_directories_patterns_and_standard_input_are_read(

@@ -49,7 +49,9 @@ def run(options: argparse.Namespace) -> int:
         refused = (report for report in check(others, Context(server)) if not report.accepted)
         reports = [*check(documents, context), *refused]
     if not reports:
-        raise common.UsageError(f"the files contain no {', '.join(KINDS)} and no pod with claims")
+        unread = [f"{place(it)}: not read: {clean(it.problem)}" for it in documents if it.problem]
+        nothing = f"the files contain no {', '.join(KINDS)} and no pod with claims"
+        raise common.UsageError("\n".join([nothing, *unread[:1]]))
     for report in reports:
         print(_json(report) if options.json else render(report))
     failed = any(not report.accepted or (options.strict and report.warnings) for report in reports)
@@ -57,14 +59,14 @@ def run(options: argparse.Namespace) -> int:
 
 
 def check(documents: Iterable[Document], context: Context) -> Iterator[Report]:
-    """Yield a report for each document that is unreadable or that `lint` can check.
+    """Yield a report for each document about devices, also if it is unreadable.
 
     `draplugin explain` prints these reports too.
     """
     for document in documents:
         file = document.file
         line = document.line
-        if document.problem:
+        if document.problem and not document.is_unrelated:
             yield Report(file, line, "", "", False, (Cause("", "Unreadable", document.problem),))
         elif is_checked(document.object):
             report = lint(document.object, context, file=file, line=line)

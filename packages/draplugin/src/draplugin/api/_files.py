@@ -12,7 +12,7 @@ import re
 import textwrap
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from itertools import islice
+from itertools import chain, islice
 from typing import Any
 
 from . import _yaml
@@ -27,14 +27,21 @@ _SURROGATE = re.compile("[\ud800-\udfff]")
 # The start of a key or a value in JSON: a string, an object, an array, a number or a word.
 _JSON_VALUE = re.compile(r'"(?:[^"\\]++|\\.)*+"?|[{[]|[^\s,:"{}[\]]++')
 _JOINED = "there is a byte order mark inside the file; save the joined files as UTF-8 without BOM"
-_NOT_JSON = "it has a value that JSON lacks, such as .inf or !!binary; write that value as a string"
+_NOT_UTF8 = "a character is not in UTF-8; save the file as UTF-8"
+_ABOUT_DEVICES = re.compile(
+    r"resource\.k8s\.io/|(resourceClaims|deviceClassName)\W?:"
+    r"|kind\W{1,9}(DeviceClass|ResourceClaim|ResourceSlice)"
+)
+# The line to which a document's line numbers are relative, its text, and its value or its error.
+_Part = tuple[int, str, Parsed | YamlError]
 
 
 @dataclass(frozen=True, slots=True)
 class Document:
     """An object in a file and its first line, or the `problem` if it cannot be read.
 
-    `duplicates` are the keys that occur twice, each with its line.
+    `duplicates` are the keys that occur twice, each with its line. `is_unrelated` says that
+    the text with the problem mentions no devices, like most templates and patches in a repository.
     """
 
     file: str
@@ -42,6 +49,13 @@ class Document:
     object: dict[str, Any] = field(default_factory=dict, hash=False)
     problem: str = ""
     duplicates: tuple[tuple[str, int], ...] = ()
+    is_unrelated: bool = False
+
+
+def mentions_devices(text: str) -> bool:
+    """Return whether a text names a kind or a field of dynamic resource allocation."""
+    # A part in UTF-16 that was joined to a file in UTF-8 has a zero after each letter.
+    return bool(_ABOUT_DEVICES.search(text.replace("\0", "")))
 
 
 def read_documents(text: str, file: str = "") -> Iterator[Document]:
@@ -50,21 +64,21 @@ def read_documents(text: str, file: str = "") -> Iterator[Document]:
     An indentation that all lines share, as after pasting, is ignored.
     """
     text = textwrap.dedent(text.replace("\r\n", "\n"))
-    for start, parsed in _values(_SURROGATE.sub("\ufffd", text)):
-        if isinstance(parsed, YamlError):
-            yield Document(file, start + parsed.line, problem=str(parsed))
-            continue
-        duplicates = tuple((key, start + line) for key, line in parsed.duplicates)
+    for start, part, parsed in _values(text):
         try:
+            if isinstance(parsed, YamlError):
+                raise parsed
+            duplicates = tuple((key, start + line) for key, line in parsed.duplicates)
             for line, obj in _objects(parsed.value, parsed.line, parsed.item_lines):
                 yield Document(file, start + line, obj, duplicates=duplicates)
                 duplicates = ()
-        except FileError as error:
-            yield Document(file, start + parsed.line, problem=str(error))
+        except (YamlError, FileError) as error:
+            is_unrelated = not mentions_devices(part)
+            yield Document(file, start + parsed.line, problem=str(error), is_unrelated=is_unrelated)
 
 
-def _values(text: str) -> Iterator[tuple[int, Parsed | YamlError]]:
-    """Yield each parsed document or its error, with the line that its line numbers are relative to.
+def _values(text: str) -> Iterator[_Part]:
+    """Yield the documents of a text in JSON or YAML.
 
     As long as the text is JSON, one object can follow another. YAML in flow style also begins with
     a brace, and YAML can follow the first object.
@@ -73,7 +87,7 @@ def _values(text: str) -> Iterator[tuple[int, Parsed | YamlError]]:
     line = 1
     count = 0
     if _has_too_many_values(text):
-        yield line, YamlError(_yaml.TOO_MANY, 0)
+        yield line, text, YamlError(_yaml.TOO_MANY, 0)
         return
     while text.startswith("{", start := _skip_space(text, position)):
         line += text.count("\n", position, start)
@@ -83,12 +97,12 @@ def _values(text: str) -> Iterator[tuple[int, Parsed | YamlError]]:
         except json.JSONDecodeError as error:
             if count < 2:
                 break
-            yield line, YamlError(error.msg, text.count("\n", start, error.pos))
+            yield line, text[start:], YamlError(error.msg, text.count("\n", start, error.pos))
             return
         except YamlError as error:
-            yield line, error
+            yield line, text[start:], error
             return
-        yield line, parsed
+        yield line, text[start:end], parsed
         position = end
         line = line + text.count("\n", start, end)
         count = count + 1
@@ -111,44 +125,48 @@ def _skip_space(text: str, position: int) -> int:
     return match.end() if match else position
 
 
-def _yaml_values(text: str, line: int) -> Iterator[tuple[int, Parsed | YamlError]]:
-    """Yield each YAML document or its error, with the line that its line numbers are relative to.
+def _yaml_values(text: str, line: int) -> Iterator[_Part]:
+    """Yield the documents of a text in YAML.
 
     The text is first split at the `---` lines, so that an error in one part does not hide the other
     parts.
     """
     start = 0
-    for match in (*_SEPARATOR.finditer(text), None):
+    counted = 0
+    for match in chain(_SEPARATOR.finditer(text), [None]):
         is_wrong = match and match[1].strip()[:1] not in ("", "#")
         if match and match.start() == start and not is_wrong:
             # Like Go's YAMLReader, keep a separator that has no text before it.
             continue
         part = text[start : match.start() if match else None]
         try:
-            yield line, _yaml_document(part) if part.strip() else Parsed()
+            parsed = _yaml_document(part, counted) if part.strip() else Parsed()
+            counted += parsed.count
+            yield line, part, parsed
         except YamlError as error:
-            yield line, error
+            if str(error) == _yaml.TOO_MANY:
+                yield line, text[start:], error
+                return
+            yield line, part, error
         line += part.count("\n")
         if is_wrong:
-            yield line, YamlError("only a comment can follow --- in its line", 0)
+            yield line, text, YamlError("only a comment can follow --- in its line", 0)
         start = match.end() if match else start
         line = line + 1
 
 
-def _yaml_document(text: str) -> Parsed:
-    """Parse one YAML document, and convert its value to JSON as kubectl does."""
+def _yaml_document(text: str, counted: int) -> Parsed:
+    _require_utf8(text)
     # libyaml skips a byte order mark at the start of any line. kubectl reads it as part of a key.
     if (position := text.find("\n\ufeff")) >= 0:
         raise YamlError(_JOINED, text.count("\n", 0, position) + 1)
-    parsed = _yaml.load(text)
-    try:
-        converted = json.dumps(parsed.value, allow_nan=False)
-    except RecursionError:
-        raise _too_deep() from None
-    except (TypeError, ValueError):
-        raise YamlError(_NOT_JSON, parsed.line) from None
-    parsed.value = _json(converted, 0)[0].value
-    return parsed
+    return _yaml.load(text, counted)
+
+
+def _require_utf8(text: str) -> None:
+    """Refuse a byte that kubectl would replace without a word, which can change a selector."""
+    if match := _SURROGATE.search(text):
+        raise YamlError(_NOT_UTF8, text.count("\n", 0, match.start()))
 
 
 def _json(text: str, start: int) -> tuple[Parsed, int]:
@@ -172,6 +190,7 @@ def _json(text: str, start: int) -> tuple[Parsed, int]:
         value, end = decoder.raw_decode(text, start)
     except RecursionError:
         raise _too_deep() from None
+    _require_utf8(text[start:end])
     parsed.value = _checked(value, 0)
     return parsed, end
 
@@ -180,10 +199,7 @@ def _number(text: str) -> float | int:
     """Return a number as it is after Go has written it to JSON and read it again."""
     if not math.isfinite(float(text)):
         raise YamlError("a number is larger than 1e308", 0)
-    if text.lstrip("-").isdigit() and -(2**63) <= int(text) < 2**63:
-        return int(text)
-    value = float(text)
-    return int(value) if value.is_integer() and abs(value) < 2**63 else value
+    return _yaml.number(int(text) if text.lstrip("-").isdigit() else float(text))
 
 
 def _checked(value: Any, depth: int) -> Any:

@@ -16,12 +16,13 @@ class FileError(ValueError):
 def read_text(file: IO[bytes]) -> str:
     """Read a YAML or JSON file in the encodings that `json.loads` accepts, such as UTF-16.
 
-    Raises FileError if the file is too large or is not text.
+    A byte that is not UTF-8 becomes a surrogate, so that it spoils only its own document. Raises
+    FileError if the file is too large or is not text.
     """
     data = file.read(MAX_BYTES + 1)
     if len(data) > MAX_BYTES:
         raise FileError(f"has more than {MAX_BYTES >> 20} MiB")
     try:
-        return data.decode(json.detect_encoding(data))
+        return data.decode(json.detect_encoding(data), "surrogateescape")
     except UnicodeDecodeError:
         raise FileError("is not a text file in UTF-8 or UTF-16; save it as UTF-8") from None

@@ -15,6 +15,7 @@ from typing import Any
 from draplugin.api import DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice, read
 from draplugin.api._codec import decode
 from draplugin.api._deviceclass import DeviceSelector
+from draplugin.api._files import mentions_devices
 from draplugin.api._formats import byte_count, subdomain_problems
 from draplugin.api._limits import MAX_DOMAIN_BYTES
 from draplugin.api._models import Readable, plain
@@ -135,7 +136,7 @@ def _unknown_kind(obj: Mapping[str, Any]) -> str:
     if kind == "Kustomization" or not obj.keys() & {"apiVersion", "kind", "metadata", "spec"}:
         return ""  # a file for another tool, such as the values of a chart
     if not (kind and version and isinstance(kind, str) and isinstance(version, str)):
-        return "an object needs apiVersion and kind"
+        return "an object needs apiVersion and kind" if mentions_devices(repr(obj)) else ""
     group = version.rpartition("/")[0]
     if group == GROUP or similar_name(group, [GROUP]):
         known: Sequence[str] = (*KINDS, *_OTHER_KINDS)

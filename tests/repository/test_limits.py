@@ -115,6 +115,14 @@ def test_a_file_with_millions_of_empty_objects_is_refused(tmp_path):
     assert "more than 3,000,000 keys and values" in output
 
 
+@pytest.mark.parametrize("line", ["\n", "a\n"])
+def test_a_dump_with_millions_of_lines_is_refused(tmp_path, line):
+    (tmp_path / "file").write_text(line * 16_000_000)
+    status, output = run("inputid", "--from", tmp_path / "file")
+    assert status in (1, 2)
+    assert "1,000,000 lines or more" in output
+
+
 def test_a_yaml_document_with_too_many_values_is_refused(monkeypatch):
     monkeypatch.setattr(_yaml, "MAX_VALUES", 100)  # the real limit takes several seconds
     (document,) = read_documents("a: [" + "{}," * 100 + "1]")

@@ -28,4 +28,4 @@ __all__ = [
     "properties",
 ]
 
-__version__ = "0.7.0"
+__version__ = "0.7.1"

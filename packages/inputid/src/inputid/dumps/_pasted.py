@@ -7,6 +7,8 @@ from typing import NamedTuple
 
 #: A recording of libinput grows by about 1 MB in a minute of use.
 MAX_BYTES = 32 * 2**20
+# The size does not limit the memory enough, because even a short line takes 200 bytes in Python.
+_MAX_LINES = 1_000_000
 _COLOUR = re.compile(r"\x1b\[[0-9;]*[mK]")
 # Quotes of mail; the file and the line number from grep -H and -n; the number from cat -n.
 _PREFIX = re.compile(r"(?: {0,8}>)*(?:\S{0,99}/devices[-:])?(?:\d{1,9}[-:](?=\D|$)| *\d{1,9}\t)?")
@@ -53,7 +55,10 @@ def lines_of(text: str) -> list[Line]:
     """
     lines = []
     plain = _COLOUR.sub("", text).translate(_SPACES).replace("&quot;", '"')
-    for number, line in enumerate(re.split(r"\r{0,2}\n|\r", plain), 1):
+    parts = re.split(r"\r{0,2}\n|\r", plain, maxsplit=_MAX_LINES)
+    if len(parts) > _MAX_LINES:
+        raise DumpError(f"has {_MAX_LINES:,} lines or more; the beginning is enough")
+    for number, line in enumerate(parts, 1):
         prefix = _PREFIX.match(line)
         if rest := line[prefix.end() if prefix else 0 :].strip():
             lines.append(Line(number, rest, re.sub("^(?: {0,8}>)+", "", line).rstrip()))

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import json
+from contextlib import nullcontext
+from dataclasses import replace
 
 import pytest
-from draplugin import Hook, NetDevice, Prepared, cdi
+from draplugin import DeviceNode, Hook, NetDevice, Prepared, cdi
+from draplugin.testing import PrepareFailed
 
 from .builders import DRIVER, claim_object, claim_path, ref
 from .driver import Fortune, make
@@ -119,3 +122,38 @@ async def test_two_values_for_one_variable_of_a_pod_get_a_warning(
         "that uses both devices gets only one of the values"
     )
     assert warnings == ([expected] if named else [])
+
+
+def stick(name, request, path, host_path):
+    return Prepared(name, "pool", (request,), (DeviceNode(path, host_path),))
+
+
+@pytest.mark.parametrize(
+    ("second", "is_refused", "has_warning"),
+    [
+        (stick("b", "one", "/dev/stick", "/dev/ttyUSB1"), True, True),
+        (stick("b", "two", "/dev/stick", "/dev/ttyUSB1"), False, True),
+        (stick("b", "one", "/dev/stick", "/dev/ttyUSB0"), False, False),
+        (stick("b", "one", "/dev/other", "/dev/ttyUSB1"), False, False),
+    ],
+    ids=["one request", "two requests", "a file that both devices need", "two paths"],
+)
+async def test_one_path_never_leads_to_two_devices_without_a_word(
+    store, server, kubelet, caplog, second, is_refused, has_warning
+):
+    class Sticks(Variables):
+        async def prepare(self, claim):
+            both = zip(
+                (stick("a", "one", "/dev/stick", "/dev/ttyUSB0"), second),
+                claim.allocations,
+                strict=True,
+            )
+            return [replace(device, pool=allocation.pool) for device, allocation in both]
+
+    async with make(Sticks(), store, server.api(), kubelet):
+        await kubelet.registered(DRIVER)
+        server.set_object(claim_path(ref(0)), claim_object(ref(0), "a", "b"))
+        refusal = pytest.raises(PrepareFailed, match="a and b would both be /dev/stick")
+        with refusal if is_refused else nullcontext():
+            await kubelet.prepare(DRIVER, ref(0))
+    assert ("/dev/stick" in caplog.text) == has_warning

@@ -7,7 +7,7 @@ from typing import Any, Literal
 
 import pytest
 from draplugin import Claim, OpaqueConfig
-from draplugin.parameters import ParameterError, configs_for, decode
+from draplugin.parameters import ParameterError, combine, configs_for, decode
 
 DRIVER = "fortune.example.com"
 
@@ -129,3 +129,38 @@ def test_lenient_decoding_ignores_unknown_fields() -> None:
 def test_lenient_decoding_rejects_wrong_types() -> None:
     with pytest.raises(ParameterError, match="inputs: must be a list"):
         decode(Parameters, {"inputs": 1}, lenient=True)
+
+
+@dataclass
+class Tuner:
+    channel: int
+    gain: int = 0
+    most_gain: int = 3
+    bands: dict[Literal["a", 1], int] = field(default_factory=dict)
+
+    def __post_init__(self):
+        if self.gain > self.most_gain:
+            raise ValueError("gain is too high")
+
+
+# The blocks of a class and of a claim -> the result, or the refusal.
+COMBINED = [
+    ([{"gain": 2}, {"channel": 7}], Tuner(7, 2)),
+    ([{"gain": 5}, {"channel": 7, "mostGain": 9}], Tuner(7, 5, 9)),
+    ([{"apiVersion": "example.com/v1", "kind": "Tuner", "channel": 7}], Tuner(7)),
+    ([{"channel": 7, "bands": {"a": 1, "1": 2}}], Tuner(7, bands={"a": 1, 1: 2})),
+    ([{"channel": 7, "bands": {"b": 1}}], "bands.b: 'b' is not accepted"),
+    ([{"gain": 2}, {}], "channel: is required"),
+    ([{"gain": 5}, {"channel": 7}], "gain is too high"),
+    ([{"channel": "a"}, {"channel": 7}], "channel: must be an integer"),
+    ([[], {"channel": 7}], "must be an object, not a list"),
+]
+
+
+@pytest.mark.parametrize(("blocks", "expected"), COMBINED)
+def test_a_class_and_a_claim_can_each_set_a_part_of_the_parameters(blocks, expected):
+    if isinstance(expected, Tuner):
+        assert combine(Tuner, blocks) == expected
+    else:
+        with pytest.raises(ParameterError, match=expected):
+            combine(Tuner, blocks)

@@ -30,6 +30,35 @@ metadata: {name: serial-driver}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: serial-driver}
 subjects: [{kind: ServiceAccount, name: serial-driver, namespace: serial}]
 ---
+# The role covers the slices of all nodes and drivers. This policy lets each pod of the driver write
+# only its own, so that one node cannot take over the devices of the others.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: serial-driver}
+spec:
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [resource.k8s.io]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE, DELETE]
+        resources: [resourceslices]
+  matchConditions:
+    - name: is-the-driver
+      expression: request.userInfo.username == "system:serviceaccount:serial:serial-driver"
+  variables:
+    - name: node
+      expression: request.userInfo.?extra[?"authentication.kubernetes.io/node-name"][?0].orValue("")
+  validations:
+    - expression: >-
+        variables.node != "" && [oldObject, object].all(slice, slice == null ||
+        slice.spec.driver == "serial.example.com" && slice.spec.?nodeName.orValue("") == variables.node)
+      message: the driver can only write its own slices of its own node
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: serial-driver}
+spec: {policyName: serial-driver, validationActions: [Deny]}
+---
 apiVersion: apps/v1
 kind: DaemonSet
 metadata: {name: serial-driver, namespace: serial}
@@ -49,6 +78,7 @@ spec:
           env:
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
+          livenessProbe: {httpGet: {port: 8080}, initialDelaySeconds: 30}
           securityContext:
             # The driver runs as root, because the kubelet's directories belong to root.
             allowPrivilegeEscalation: false

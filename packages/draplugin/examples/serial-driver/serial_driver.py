@@ -9,11 +9,13 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pyudev
+from aiohttp import web
 from draplugin import (
     Allocation,
     Claim,
     ClaimRef,
     Device,
+    DeviceHealth,
     DeviceNode,
     NodeEnvironment,
     Plugin,
@@ -29,17 +31,18 @@ from draplugin import (
 
 DRIVER = "serial.example.com"
 UNPLUGGED = Taint(f"{DRIVER}/unplugged", "NoExecute")
+PROBE_PORT = 8080
 log = logging.getLogger(DRIVER)
 
 
 @dataclass(frozen=True)
 class Parameters:
-    """What a claim can set: the path of the stick in its containers."""
+    """What a claim can set: the path of the stick in its containers, instead of /dev/REQUEST."""
 
-    path: Path = Path("/dev/stick")
+    path: Path | None = None
 
     def __post_init__(self) -> None:
-        if self.path.parent != Path("/dev") or self.path.name == "..":
+        if self.path and (self.path.parent != Path("/dev") or self.path.name == ".."):
             raise ValueError("path must be a name in /dev")
 
 
@@ -87,15 +90,13 @@ def devices(sticks: dict[str, Stick], prepared: Sequence[Prepared]) -> Iterator[
 class Sticks:
     """Prepares sticks, and keeps the published devices up to date."""
 
-    def __init__(self, store: cdi.Store) -> None:
+    def __init__(self, store: cdi.Store, pool: str) -> None:
         self.store = store
+        self.pool = pool
 
     async def prepare(self, claim: Claim) -> Sequence[Prepared]:
         """Give the claim's containers the node of each stick."""
-        prepared = [self._prepare(claim, allocation) for allocation in claim.allocations]
-        if len({device.device_nodes[0].path for device in prepared}) < len(prepared):
-            raise Refused("give each stick its own request, with another parameter path")
-        return prepared
+        return [self._prepare(claim, allocation) for allocation in claim.allocations]
 
     def _prepare(self, claim: Claim, allocation: Allocation) -> Prepared:
         stick = scan().get(allocation.device)
@@ -103,7 +104,8 @@ class Sticks:
             raise Refused(f"plug in {allocation.device}")
         # The kubelet can repeat the call while the containers run with the number that they have.
         earlier = {device.device: device.annotations for device in self.store.devices(claim.uid)}
-        path = str(parameters_for(claim, allocation, Parameters).path)
+        request = allocation.request.partition("/")[0]
+        path = str(parameters_for(claim, allocation, Parameters).path or f"/dev/{request}")
         return Prepared(
             allocation.device,
             allocation.pool,
@@ -117,31 +119,53 @@ class Sticks:
         for device in self.store.devices(ref.uid):
             log.info("%s has released %s", ref, device.device_nodes[0].host_path)
 
+    def _devices(self) -> Iterator[Device]:
+        prepared = [device for claim in self.store.prepared() for device in claim.devices]
+        return devices(scan(), prepared)
+
     async def publish(self, slices: SlicePublisher) -> None:
         """Look at the sticks and the claims twice a second. Only a change causes a request."""
         while True:
-            prepared = [device for claim in self.store.prepared() for device in claim.devices]
-            slices.set_devices(devices(scan(), prepared))
+            slices.set_devices(self._devices())
             await asyncio.sleep(0.5)
+
+    async def health(self) -> AsyncIterator[Sequence[DeviceHealth]]:
+        """Report each stick for the status of its pod. The kubelet forgets a report after 30 s."""
+        while True:
+            yield [DeviceHealth(self.pool, it.name, not it.taints) for it in self._devices()]
+            await asyncio.sleep(10)
 
 
 @asynccontextmanager
-async def make(environment: NodeEnvironment) -> AsyncIterator[None]:
+async def make(environment: NodeEnvironment) -> AsyncIterator[Plugin]:
     """Run the driver until the context ends."""
-    sticks = Sticks(cdi.Store(environment.cdi_dir, f"{DRIVER}/tty"))
+    sticks = Sticks(cdi.Store(environment.cdi_dir, f"{DRIVER}/tty"), pool=environment.node)
     async with (
-        Plugin(environment, DRIVER, sticks, sticks.store),
+        Plugin(environment, DRIVER, sticks, sticks.store) as plugin,
         SlicePublisher(environment.api, DRIVER, environment.node) as slices,
         asyncio.TaskGroup() as tasks,
     ):
         publishing = tasks.create_task(sticks.publish(slices))
-        yield
+        yield plugin
         publishing.cancel()
+
+
+async def answer_probes(plugin: Plugin, port: int) -> web.ServerRunner:
+    """Answer the liveness probe. It fails if the driver hangs, or if its sockets are gone."""
+
+    async def answer(_: web.BaseRequest) -> web.Response:
+        return web.Response(status=200 if plugin.listening else 503)
+
+    runner = web.ServerRunner(web.Server(answer, access_log=None))
+    await runner.setup()
+    await web.TCPSite(runner, port=port).start()
+    return runner
 
 
 async def main() -> None:
     """Run the driver in a pod until it is terminated."""
-    async with NodeEnvironment.from_environment() as environment, make(environment):
+    async with NodeEnvironment.from_environment() as environment, make(environment) as plugin:
+        await answer_probes(plugin, PROBE_PORT)
         await wait_for_termination()
 
 

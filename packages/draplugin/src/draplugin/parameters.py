@@ -10,7 +10,7 @@ Rules: KEP-4381 "config"; k8s.io/dynamic-resource-allocation/resourceclaim `Conf
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import Any, TypeVar
 
 from draplugin.api import _codec as codec
@@ -82,10 +82,16 @@ def parameters_for(claim: Claim, allocation: Allocation, kind: type[T]) -> T:
 def combine(kind: type[T], blocks: Iterable[Any]) -> T:
     """Decode several parameter blocks; each key is taken from the last block that has it.
 
-    Every block is checked, even if later blocks override all of its keys. Raises ParameterError.
+    A block can leave a required field to another block. Its own values are checked even if later
+    blocks override them. `apiVersion` and `kind` are ignored unless the dataclass declares them.
+    Raises ParameterError.
     """
+    given = [codec.without_type(kind, block) for block in blocks]
     combined: dict[str, Any] = {}
-    for block in blocks:
-        decode(kind, block)
+    for block in given:
+        if not isinstance(block, Mapping):
+            raise ParameterError("", f"must be an object, not {codec.json_type(block)}")
         combined |= block
+    for block in given:
+        decode(kind, combined | block)
     return decode(kind, combined)

@@ -10,7 +10,16 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
 
 import pytest
-from draplugin import Device, Plugin, Prepared, SlicePublisher, UndoLog, cdi, parameters_for
+from draplugin import (
+    Capacity,
+    Device,
+    Plugin,
+    Prepared,
+    SlicePublisher,
+    UndoLog,
+    cdi,
+    parameters_for,
+)
 from draplugin.conformance import test_conformance as suite
 from draplugin.conformance._hardware import test_hardware as hardware_rules
 from draplugin.conformance.harness import Harness, start_harness
@@ -263,3 +272,31 @@ async def test_a_list_of_parameters_needs_an_item_for_each_device(api, kubelet_r
     async with start_harness(api, kubelet_root, driver()) as harness, harness.running():
         with pytest.raises(ValueError, match="has 2 devices, but the list of parameters has 1"):
             await harness.create_claim(DRIVER, devices=["desk", "hall"], parameters=[{}])
+
+
+@pytest.mark.newer_kubernetes("shared devices")
+async def test_the_kit_makes_shared_claims_and_claims_with_admin_access(api, kubelet_root):
+    allocations = []
+
+    class Recording(Lamps):
+        async def prepare(self, claim):
+            allocations.extend(claim.allocations)
+            return [Prepared(it.device, it.pool) for it in claim.allocations]
+
+    @asynccontextmanager
+    async def publish(environment):
+        capacity = {"watts": Capacity("60", default="20")}
+        shared = Device("hall", capacity=capacity, allow_multiple_allocations=True)
+        async with SlicePublisher(environment.api, DRIVER, environment.node) as slices:
+            slices.set_devices([Device("desk"), shared])
+            yield
+
+    harness = start_harness(api, kubelet_root, driver(Recording, publish))
+    async with harness as node, node.running():
+        for lamp, is_admin in (("hall", False), ("hall", False), ("desk", False), ("desk", True)):
+            claim = await node.create_claim(DRIVER, lamp, admin_access=is_admin)
+            await node.kubelet.prepare(DRIVER, claim)
+    first, second, owner, watcher = allocations
+    assert len({first.share_id, second.share_id, None}) == 3
+    assert first.consumed_capacity == {"watts": "20"}
+    assert (owner.admin_access, watcher.admin_access) == (False, True)

@@ -13,6 +13,7 @@ import yaml
 from draplugin._cli import main
 from draplugin.explain import _lint as module
 
+from ..test_parameters import Tuner
 from .test_explain import CLASS, claim, device, slice_of
 
 DRIVER = "gpu.example.com"
@@ -379,3 +380,28 @@ def test_a_broken_kubeconfig_is_reported(
     (tmp_path / "config").write_bytes(content)
     assert main(["explain", "claim", "x", "--kubeconfig", str(tmp_path / "config")]) == 2
     assert "cannot connect to a cluster" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("of_class", "of_claim", "accepted"),
+    [
+        ({"gain": 2}, {"channel": 7}, [True, True]),
+        ({"channel": 7, "gain": 5}, {"mostGain": 9, "kind": "Tuner"}, [True, True]),
+        ({"mostGain": 9}, {"channel": 7, "gain": 5}, [True, True]),
+        ({"mostGain": 4}, {"channel": 7, "gain": 5}, [True, False]),
+        ({"gain": "high"}, {"channel": 7}, [False, True]),
+    ],
+)
+def test_parameters_can_be_split_between_class_and_claim(
+    tmp_path, monkeypatch, of_class, of_claim, accepted
+):
+    monkeypatch.setattr(
+        module, "entry_point", lambda group, _: Tuner if group == module.PARAMETERS else None
+    )
+    device_class = yaml.safe_load(CLASS_IN_YAML)
+    template = yaml.safe_load(TEMPLATE)
+    owners = (device_class["spec"], template["spec"]["spec"]["devices"])
+    for owner, parameters in zip(owners, (of_class, of_claim), strict=True):
+        owner["config"] = [{"opaque": {"driver": DRIVER, "parameters": parameters}}]
+    reports = report(tmp_path, *(f"\n{json.dumps(it)}\n" for it in (device_class, template)))
+    assert [entry["accepted"] for entry in reports] == accepted

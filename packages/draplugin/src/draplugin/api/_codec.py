@@ -57,6 +57,8 @@ def named(json_name: str, **options: Any) -> Any:
     return field(metadata={"json": json_name}, **options)
 
 
+#: The message of a problem with a field that has no default and no value.
+MISSING = "is required"
 #: Metadata of fields that Kubernetes writes even if they are empty.
 REQUIRED = {"required": True}
 
@@ -89,6 +91,17 @@ def fields_of(cls: type) -> dict[str, _Field]:
         is_named = "json" in item.metadata
         fields[name] = _Field(item.name, name, hints[item.name], required, default, is_named)
     return fields
+
+
+def without_type(cls: type, block: Any) -> Any:
+    """Return a driver's parameters without the `apiVersion` and `kind` that `cls` does not declare.
+
+    By Kubernetes' convention, users write both into each block.
+    """
+    if not (isinstance(block, Mapping) and dataclasses.is_dataclass(cls)):
+        return block
+    undeclared = {"apiVersion", "kind"} - fields_of(cls).keys()
+    return {name: value for name, value in block.items() if name not in undeclared}
 
 
 def _camel(name: str) -> str:
@@ -171,6 +184,10 @@ class _Decoder:
 
         Keys in JSON are always strings, even if they stand for numbers.
         """
+        if typing.get_origin(kind) is typing.Literal:
+            options = typing.get_args(kind)
+            by_text = {json.dumps(option): option for option in options if type(option) is not str}
+            return self._literal(options, by_text.get(name, name), path)
         if kind in (str, Any, object) or not isinstance(kind, type):
             return name
         key: Any = name
@@ -253,7 +270,7 @@ class _Decoder:
             if not known_field.default and known_field.name not in arguments
         ]
         for item in missing:
-            self._add(_join(path, item.json), "is required")
+            self._add(_join(path, item.json), MISSING)
         # Do not create the object from values of wrong types, because its own checks rely on the
         # types.
         wrong = self.strict and any(not problem.unknown for problem in self.problems)

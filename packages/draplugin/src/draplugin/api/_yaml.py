@@ -1,9 +1,9 @@
 """Convert between YAML and the JSON values that kubectl makes of it.
 
 kubectl uses go.yaml.in/yaml/v2, which has its own rules for values without quotes (resolve.go), and
-for anchors and merge keys (decode.go). PyYAML would read the address `11:22:33:44:55:00` as a number,
-refuse an anchor that is defined twice, and keep a node for each value. So this module takes only the
-events of PyYAML's parser, and builds the values itself.
+for anchors and merge keys (decode.go). PyYAML would read the address `11:22:33:44:55:00` as a
+number, refuse an anchor that is defined twice, and keep a node for each value. So this module takes
+only the events of PyYAML's parser, and builds the values itself.
 """
 
 from __future__ import annotations

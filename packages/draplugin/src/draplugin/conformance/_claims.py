@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import uuid
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from draplugin.kube import RESOURCECLAIMS, Api, Object
+from draplugin.kube import RESOURCECLAIMS, Api, Object, Resource
 
 LABEL = "draplugin.invalid/conformance"
+_NAMESPACES = Resource("", "v1", "namespaces", "Namespace", namespaced=False)
 Parameters = Mapping[str, Any] | Sequence[Mapping[str, Any] | None] | None
 
 
@@ -17,13 +19,33 @@ def request_names(first: str, count: int) -> list[str]:
     return [first, *(f"{base}-{number}{slash}{subrequest}" for number in range(2, count + 1))]
 
 
-def request(name: str) -> Object:
+def request(name: str, *, admin_access: bool) -> Object:
     """Return the request with this name. A name with a slash is a subrequest."""
     base, slash, subrequest = name.partition("/")
     device_class = {"deviceClassName": "conformance"}
     if slash:
         return {"name": base, "firstAvailable": [{"name": subrequest, **device_class}]}
-    return {"name": base, "exactly": device_class}
+    return {"name": base, "exactly": device_class | ({"adminAccess": True} if admin_access else {})}
+
+
+def share(device: Object) -> Object:
+    """Return what the scheduler adds to the result for a published device that is shared."""
+    if not device.get("allowMultipleAllocations"):
+        return {}
+    consumed = {
+        name: capacity.get("requestPolicy", {}).get("default", capacity["value"])
+        for name, capacity in device.get("capacity", {}).items()
+    }
+    return {"shareID": str(uuid.uuid4()), "consumedCapacity": consumed}
+
+
+async def admin_namespace(admin: Api) -> str:
+    """Return a namespace that permits claims with admin access, and create it if it is missing."""
+    name = "draplugin-admin-access"
+    if not await admin.get(_NAMESPACES, name):
+        labels = {"resource.kubernetes.io/admin-access": "true"}
+        await admin.create(_NAMESPACES, {"metadata": {"name": name, "labels": labels}})
+    return name
 
 
 def configs(driver: str, requests: Sequence[str], parameters: Parameters) -> list[Object]:
@@ -58,6 +80,6 @@ def allocation(node: str, results: Sequence[Object], blocks: Sequence[Object]) -
     }
 
 
-async def claims_of(admin: Api, namespace: str, node: str) -> list[Object]:
+async def claims_of(admin: Api, node: str) -> list[Object]:
     """Return the claims that the test on this node has created."""
-    return await admin.list(RESOURCECLAIMS, namespace, label_selector=f"{LABEL}={node}")
+    return await admin.list(RESOURCECLAIMS, label_selector=f"{LABEL}={node}")

@@ -152,11 +152,7 @@ class Harness:
 
     async def devices(self) -> list[tuple[str, str]]:
         """Return the pool and the name of each published device."""
-        return [
-            (str(slice_["spec"]["pool"]["name"]), str(device["name"]))
-            for slice_ in await self.published()
-            for device in slice_["spec"].get("devices") or ()
-        ]
+        return list(_devices_of(await self.published()))
 
     async def create_claim(
         self,
@@ -166,13 +162,15 @@ class Harness:
         *,
         devices: Sequence[tuple[str, str] | str] = (),
         parameters: Mapping[str, Any] | Sequence[Mapping[str, Any] | None] | None = None,
+        admin_access: bool = False,
     ) -> ClaimRef:
         """Create a claim to which `device` or all `devices` are allocated.
 
         A device is the name of a published device, or a pool and a name. The default is the first
         published device. Each device gets its own request: `request`, then `device-2`, and so on.
         `parameters` are the driver's opaque parameters: a mapping for all devices, or a list with
-        one mapping or None for each device.
+        one mapping or None for each device. Of a shared device, the claim gets a new share with the
+        default capacity. A claim with `admin_access` is in the namespace `draplugin-admin-access`.
         """
         if device is not None and devices:
             raise TypeError("create_claim() takes either device or devices, not both")
@@ -180,19 +178,22 @@ class Harness:
         requests = _claims.request_names(request, len(chosen))
         given = self.parameters if parameters is None else parameters
         configs = _claims.configs(driver, requests, given)
+        namespace = await _claims.admin_namespace(self.admin) if admin_access else self.namespace
+        asked = [_claims.request(name, admin_access=admin_access) for name in requests]
         body = {
             "metadata": {
                 "name": f"{self.node}-{next(_numbers)}",
-                "namespace": self.namespace,
+                "namespace": namespace,
                 "labels": {_claims.LABEL: self.node},
             },
-            "spec": {
-                "devices": {"requests": list(map(_claims.request, requests)), "config": configs}
-            },
+            "spec": {"devices": {"requests": asked, "config": configs}},
         }
         created = await self.admin.create(RESOURCECLAIMS, body)
+        published = _devices_of(await self.slices())
         results = [
             {"request": request_name, "driver": driver, "pool": pool, "device": name}
+            | ({"adminAccess": True} if admin_access else {})
+            | _claims.share(published.get((pool, name), {}))
             for request_name, (pool, name) in zip(requests, chosen, strict=True)
         ]
         created["status"] = {
@@ -200,7 +201,7 @@ class Harness:
             "reservedFor": [_CONSUMER],
         }
         await self.admin.replace(RESOURCECLAIMS, created, subresource="status")
-        return ClaimRef(self.namespace, created["metadata"]["name"], uid_of(created))
+        return ClaimRef(namespace, created["metadata"]["name"], uid_of(created))
 
     async def _pool_and_name(self, device: tuple[str, str] | str | None) -> tuple[str, str]:
         """Return the pool and the name of a device, and wait for it if only its name is known."""
@@ -255,7 +256,8 @@ async def start_harness(
         stack.push_async_callback(admin.delete, NODES, node)
         stack.push_async_callback(wipe, None)
         stack.push_async_callback(_delete_claims, admin, namespace, node)
-        timings = Timings(call=10.0, retry_initial=0.1, retry_maximum=1.0, health_reconnect=0.2)
+        # The plugin waits ten seconds for another claim's device before it refuses.
+        timings = Timings(call=_TIMEOUT, retry_initial=0.1, retry_maximum=1.0, health_reconnect=0.2)
         kubelet = await stack.enter_async_context(FakeKubelet(root, timings=timings, wipe=wipe))
         environment = NodeEnvironment(api, node, kubelet.root, root / "cdi")
         harness = Harness(admin, node, namespace, kubelet, credentials, environment, make)
@@ -263,6 +265,15 @@ async def start_harness(
         harness._earlier_slices = frozenset(map(uid_of, earlier))
         stack.push_async_callback(harness._delete_shared_slices)
         yield harness
+
+
+def _devices_of(slices: Sequence[Object]) -> dict[tuple[str, str], Object]:
+    """Return the devices of these slices by their pool and their name."""
+    return {
+        (slice_["spec"]["pool"]["name"], device["name"]): device
+        for slice_ in slices
+        for device in slice_["spec"].get("devices") or ()
+    }
 
 
 def _can_reach(node: str, labels: Mapping[str, str], spec: Object) -> bool:
@@ -275,8 +286,9 @@ def _can_reach(node: str, labels: Mapping[str, str], spec: Object) -> bool:
 
 async def _delete_claims(admin: Api, namespace: str, node: str) -> None:
     """Delete the claims of a test, and the events that its driver has created."""
-    for claim in await _claims.claims_of(admin, namespace, node):
-        await admin.delete(RESOURCECLAIMS, claim["metadata"]["name"], namespace)
+    for claim in await _claims.claims_of(admin, node):
+        metadata = claim["metadata"]
+        await admin.delete(RESOURCECLAIMS, metadata["name"], metadata["namespace"])
     for event in await admin.list(EVENTS, namespace, field_selector="regarding.kind=ResourceClaim"):
         if node in f"{event['regarding'].get('name')} {event.get('reportingInstance')}":
             await admin.delete(EVENTS, event["metadata"]["name"], namespace)

@@ -141,9 +141,11 @@ async def test_a_device_is_not_prepared_for_two_claims_at_once(harness: Harness)
     async with harness.running() as driver:
         device = await _first_device(harness)
         first = await harness.create_claim(driver, device)
-        await harness.kubelet.prepare(driver, first)
+        (prepared, *_) = (await _prepare(harness, driver, first))[first.uid]
+        if prepared.share_id:
+            pytest.skip("the driver's first device is shared")
         second = await harness.create_claim(driver, device)
-        with pytest.raises(PrepareFailed):
+        with pytest.raises(PrepareFailed, match="still prepared"):
             await harness.kubelet.prepare(driver, second)
         await harness.kubelet.unprepare(driver, first)
         await harness.admin.delete(RESOURCECLAIMS, first.name, first.namespace)

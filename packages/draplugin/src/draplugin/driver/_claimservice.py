@@ -23,8 +23,8 @@ from functools import partial
 from draplugin.kube import DEVICECLASSES, RESOURCECLAIMS, Api, ApiError, NotFound, Object
 
 from . import _claims as claims
+from . import _conflicts, cdi
 from . import _overlap as overlap
-from . import _variables, cdi
 from ._claimqueue import ClaimQueue, ShuttingDown
 from ._files import in_thread
 from ._metrics import Recorder
@@ -93,7 +93,7 @@ class ClaimService:
         results = dict(zip(unique, outcomes, strict=True))
         # One call contains the claims of one pod.
         if sum(len(result.devices) for result in results.values()) > 1:
-            await in_thread(self._warn_about_variables, results.keys())
+            await in_thread(self._warn_about_conflicts, results.keys())
         return results
 
     async def unprepare_claims(self, refs: Sequence[ClaimRef]) -> Mapping[str, PrepareResult]:
@@ -169,6 +169,7 @@ class ClaimService:
         self._preparing[ref] = claim.allocations
         try:
             devices = complete_devices(claim, await self._handler.prepare(claim))
+            _conflicts.refuse_equal_paths(devices)
             await in_thread(self._store.write, ref, devices)
         except Exception:
             await self._roll_back(ref)
@@ -201,9 +202,9 @@ class ClaimService:
         if await in_thread(is_needed):
             await self._run("unprepare", self._unprepare, ref)
 
-    def _warn_about_variables(self, uids: Set[str]) -> None:
+    def _warn_about_conflicts(self, uids: Set[str]) -> None:
         prepared = (claim for claim in self._store.claims() if claim.ref.uid in uids)
-        for warning in _variables.conflicts(prepared):
+        for warning in _conflicts.warnings(prepared):
             _log.warning("%s", warning)
 
     async def _unprepare(self, ref: ClaimRef) -> tuple[PreparedDevice, ...]:

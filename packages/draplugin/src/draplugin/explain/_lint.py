@@ -10,10 +10,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from functools import cache
+from itertools import chain, islice
 from typing import Any
 
 from draplugin.api import DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice, read
-from draplugin.api._codec import decode
+from draplugin.api._codec import MISSING, DecodeProblem, decode, without_type
 from draplugin.api._deviceclass import DeviceSelector
 from draplugin.api._files import mentions_devices
 from draplugin.api._formats import byte_count, subdomain_problems
@@ -46,6 +47,8 @@ KINDS = ("DeviceClass", "ResourceClaim", "ResourceClaimTemplate", "ResourceSlice
 PARAMETERS = "draplugin.parameters"
 ATTRIBUTES = "draplugin.attributes"
 _OTHER_KINDS = ("DeviceTaintRule", "ResourcePoolStatusRequest", "PodSchedulingContext")
+# Without a limit, the time for a file with many wrong blocks would grow with their square.
+_MOST_OTHER_BLOCKS = 100
 _ADMIN_LABEL = "resource.kubernetes.io/admin-access"
 
 
@@ -84,6 +87,14 @@ class Context:
             self._derived.update(all=(_devices(self.cluster.slices), Known.of(self.cluster.slices)))
         devices, known = self._derived["all"]
         return devices, known
+
+    def _blocks_of(self, driver: str) -> Iterator[dict[str, Any]]:
+        """Yield the parameters that the classes, templates and claims have for a driver."""
+        cluster = self.cluster
+        for value in chain(cluster.classes.values(), cluster.templates, cluster.claims):
+            for _, owner, block in _blocks(value):
+                if owner == driver and isinstance(block, dict):
+                    yield block
 
     def _check_request(self, path: str, spec: RequestSpec) -> Sequence[Cause]:
         """Return the warnings about the selectors of a request.
@@ -192,7 +203,7 @@ def _check(obj: Mapping[str, Any], context: Context) -> tuple[tuple[Cause, ...],
     except ValueError:
         return errors, ()
     errors, warnings = _with_domain_hints(errors, value, context)
-    errors = (*errors, *_parameter_errors(value))
+    errors = (*errors, *_parameter_errors(value, context))
     beta_warnings = _outdated.beta_warnings(obj, context.server)
     return errors, (*beta_warnings, *warnings, *_warnings(value, context))
 
@@ -345,19 +356,36 @@ def _misspellings(value: Any, known: Known) -> Iterator[Cause]:
             yield Cause(f"{path}.config[{index}].opaque.driver", "Misspelt", text)
 
 
-def _parameter_errors(value: Any) -> Iterator[Cause]:
+def _parameter_errors(value: Any, context: Context) -> Iterator[Cause]:
     """Find parameters that their driver would refuse, if the driver's package is installed."""
+    for field_path, driver, block in _blocks(value):
+        if (kind := entry_point(PARAMETERS, driver)) is None:
+            continue
+        for problem in _block_problems(kind, block):
+            # The driver combines the blocks of a class and a claim. So another block can satisfy a
+            # check across fields, which has no path.
+            if not problem.path and isinstance(block, dict):
+                others = islice(context._blocks_of(driver), _MOST_OTHER_BLOCKS)
+                if any(not _block_problems(kind, other | block) for other in others):
+                    continue
+            hint = _as_list(kind, block, problem.path)
+            path = ".".join(filter(None, (field_path, problem.path)))
+            yield Cause(path, "InvalidParameters", problem.message + hint)
+
+
+def _blocks(value: Any) -> Iterator[tuple[str, str, Any]]:
+    """Yield the path, the driver and the parameters of each block of a class or a claim."""
     path, claim = _device_claim(value)
     configs = claim.config if claim else getattr(value.spec, "config", ())
     for index, opaque in enumerate(config.opaque for config in configs):
-        kind = entry_point(PARAMETERS, opaque.driver) if opaque and opaque.parameters else None
-        if opaque is not None and kind is not None:
-            field = f"{path}.config[{index}].opaque.parameters"
-            parameters = opaque.parsed()
-            problems = decode(kind, parameters, field, strict=True, null_is_unset=False)[1]
-            for problem in problems:
-                hint = _as_list(kind, parameters, problem.path.removeprefix(f"{field}."))
-                yield Cause(problem.path, "InvalidParameters", problem.message + hint)
+        if opaque and opaque.parameters:
+            yield f"{path}.config[{index}].opaque.parameters", opaque.driver, opaque.parsed()
+
+
+def _block_problems(kind: Any, block: Any) -> list[DecodeProblem]:
+    """Return the problems of one block, except for the fields that another block can set."""
+    problems = decode(kind, without_type(kind, block), strict=True, null_is_unset=False)[1]
+    return [it for it in problems if it.message != MISSING or "." in it.path]
 
 
 def _as_list(kind: Any, parameters: Any, name: str) -> str:
@@ -366,7 +394,7 @@ def _as_list(kind: Any, parameters: Any, name: str) -> str:
     if not isinstance(value, str):
         return ""
     items = [item.strip() for item in value.split(",")]
-    problems = decode(kind, {**parameters, name: items}, "", strict=True, null_is_unset=False)[1]
+    problems = _block_problems(kind, {**parameters, name: items})
     is_wrong = any(problem.path.partition("[")[0] in (name, "") for problem in problems)
     return "" if is_wrong else f"; write `{name}: {dump(items, inline=True)}`"
 

@@ -32,8 +32,9 @@ async def restoring_hardware(harness: Harness) -> AsyncIterator[None]:
         return
     await harness.kubelet.restart()
     async with harness.running() as driver:
-        for claim in await claims_of(harness.admin, harness.namespace, harness.node):
-            ref = ClaimRef(harness.namespace, claim["metadata"]["name"], uid_of(claim))
+        for claim in await claims_of(harness.admin, harness.node):
+            metadata = claim["metadata"]
+            ref = ClaimRef(metadata["namespace"], metadata["name"], uid_of(claim))
             await harness.kubelet.unprepare(driver, ref)
     after = hardware_state(harness)
     if after != before:

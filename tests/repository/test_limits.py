@@ -132,6 +132,9 @@ def test_a_yaml_document_with_too_many_values_is_refused(monkeypatch):
 
 
 FILES = {
+    "over 100,000 objects": '{"kind": "List", "items": [' + "{}," * 100_000 + "{}]}",
+    "more than the 3 MiB": CLASS + "spec: " + "a" * 3 * 2**20,
+    "spec.k0: unknown field": CLASS + "spec: {" + "".join(f"k{i}: 1, " for i in range(1000)) + "}",
     "nested more than 100 levels": CLASS + "spec: " + "[" * 100_000,
     "more than 100 levels": '{"a": ' * 100_000,
     "aliases stand for more": "a0: &a0 1\n"

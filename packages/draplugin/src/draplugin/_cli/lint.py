@@ -6,6 +6,7 @@ import argparse
 import json
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
+from itertools import chain
 
 from draplugin.api._files import Document
 from draplugin.explain._lint import KINDS, Context, Report, is_checked, lint
@@ -43,19 +44,19 @@ def run(options: argparse.Namespace) -> int:
     documents = [document for name in options.files for document in common.read_documents(name)]
     others = [document for name in options.slices for document in common.read_documents(name)]
     context = Context.of((document.object for document in [*documents, *others]), server)
+    failures = []
     with limited_cost():
         # For the files of --slices, report only refused objects, so that no file is ignored
         # silently.
         refused = (report for report in check(others, Context(server)) if not report.accepted)
-        reports = [*check(documents, context), *refused]
-    if not reports:
+        for report in chain(check(documents, context), refused):
+            print(_json(report) if options.json else render(report))
+            failures.append(not report.accepted or (options.strict and bool(report.warnings)))
+    if not failures:
         unread = [f"{place(it)}: not read: {clean(it.problem)}" for it in documents if it.problem]
         nothing = f"the files contain no {', '.join(KINDS)} and no pod with claims"
         raise common.UsageError("\n".join([nothing, *unread[:1]]))
-    for report in reports:
-        print(_json(report) if options.json else render(report))
-    failed = any(not report.accepted or (options.strict and report.warnings) for report in reports)
-    return 1 if failed else 0
+    return 1 if any(failures) else 0
 
 
 def check(documents: Iterable[Document], context: Context) -> Iterator[Report]:

@@ -20,6 +20,10 @@ from ._codec import json_type
 from ._text import FileError
 from ._yaml import MAX_DEPTH, MAX_VALUES, Parsed, YamlError
 
+#: The maximum number of objects in one file, including those that cannot be read.
+MAX_OBJECTS = 100_000
+# k8s.io/apiserver pkg/server/config.go, MaxRequestBodyBytes
+_MAX_OBJECT_BYTES = 3 * 2**20
 _SEPARATOR = re.compile(r"^---(.*)\n?", re.MULTILINE)
 _SPACE = re.compile(r"[ \t\r\n]*")
 _LINE_END = re.compile(r"[ \t\r]*\n")
@@ -63,18 +67,30 @@ def read_documents(text: str, file: str = "") -> Iterator[Document]:
 
     An indentation that all lines share, as after pasting, is ignored.
     """
-    text = textwrap.dedent(text.replace("\r\n", "\n"))
+    documents = _documents(textwrap.dedent(text.replace("\r\n", "\n")), file)
+    yield from islice(documents, MAX_OBJECTS)
+    if further := next(documents, None):
+        yield Document(file, further.line, problem=f"the file has over {MAX_OBJECTS:,} objects")
+
+
+def _documents(text: str, file: str) -> Iterator[Document]:
     for start, part, parsed in _values(text):
         try:
             if isinstance(parsed, YamlError):
                 raise parsed
             duplicates = tuple((key, start + line) for key, line in parsed.duplicates)
             for line, obj in _objects(parsed.value, parsed.line, parsed.item_lines):
+                if len(part) > _MAX_OBJECT_BYTES and _size(obj) > _MAX_OBJECT_BYTES:
+                    raise FileError("an object has more than the 3 MiB that the API server accepts")
                 yield Document(file, start + line, obj, duplicates=duplicates)
                 duplicates = ()
         except (YamlError, FileError) as error:
             is_unrelated = not mentions_devices(part)
             yield Document(file, start + parsed.line, problem=str(error), is_unrelated=is_unrelated)
+
+
+def _size(obj: dict[str, Any]) -> int:
+    return len(json.dumps(obj, ensure_ascii=False, separators=(",", ":")))
 
 
 def _values(text: str) -> Iterator[_Part]:

@@ -13,6 +13,8 @@ from draplugin.cel import NEWEST, Version
 from draplugin.validation import SERVED, Cause
 from draplugin.validation._decoding import decoding_errors
 
+# Each correction decodes the whole object again.
+_MOST_CORRECTED = 100
 _STEP = re.compile(r"\[(\d+)\]|([^.\[\]]+)")
 
 
@@ -20,7 +22,7 @@ def correct(
     obj: Mapping[str, Any], errors: tuple[Cause, ...], server: Version = NEWEST
 ) -> tuple[Cause, ...]:
     """Replace errors about unknown fields by what should be written instead, if that is clear."""
-    if not any(error.reason == "UnknownField" for error in errors):
+    if not 0 < sum(error.reason == "UnknownField" for error in errors) <= _MOST_CORRECTED:
         return errors
     other_form = _other_form(obj, server)
     if other_form is not None:

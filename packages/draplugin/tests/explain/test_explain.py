@@ -259,7 +259,21 @@ def test_shared_device_is_allocated_until_capacity_is_consumed() -> None:
     }
     assert explain_claim(obj, CLASS, slice_of("n1", shared)).verdict == "possible"
     explanation = explain_claim(obj, CLASS, slice_of("n1", shared), other)
-    assert (explanation.verdict, explanation.rows[0].status) == ("waiting", Status.TOO_SMALL)
+    assert (explanation.verdict, explanation.rows[0].status) == ("waiting", Status.IN_USE)
+    assert explanation.change == "wait until claim play/other is no longer used, or delete its pods"
+    large = claim(capacity={"requests": {"memory": "5Gi"}})
+    explanation = explain_claim(large, CLASS, slice_of("n1", shared), other)
+    assert explanation.rows[0].status is Status.TOO_SMALL
+
+
+def test_a_full_device_names_the_claims_that_share_it() -> None:
+    shared = device("a", allowMultipleAllocations=True, capacity={"sessions": {"value": "7"}})
+    others = [allocated_claim(name, "n1", "a") for name in "tuvwxyz"]
+    for other in others:
+        (result,) = other["status"]["allocation"]["devices"]["results"]
+        result |= {"shareID": other["metadata"]["name"], "consumedCapacity": {"sessions": "1"}}
+    (row,) = explain_claim(claim(), CLASS, slice_of("n1", shared), *others).rows
+    assert row.reason == "by claim play/t or play/u or play/v or play/w or one of 3 more"
 
 
 def test_devices_that_exceed_shared_counter_exclude_each_other() -> None:

@@ -22,6 +22,8 @@ from ._usage import (
     required_on_server,
 )
 
+_LISTED = 5
+
 
 @dataclass(frozen=True, slots=True)
 class Row:
@@ -76,6 +78,14 @@ def device_rows(
                 seen.add(offered.id)
 
 
+def _holders(claims: Sequence[str]) -> str:
+    """Return a phrase such as "claim a/one or a/two" for the claims that share a full device."""
+    names = sorted(set(claims))
+    if len(names) > _LISTED:
+        names[_LISTED - 1 :] = [f"one of {len(names) - _LISTED + 1} more"]
+    return f"claim {' or '.join(names)}"
+
+
 def _has_counters(offered: OfferedDevice, left: Counters, usage: Usage) -> bool:
     needed = consumed_counters(offered.id, offered.device).items()
     return offered.id in usage.consumed or all(left.get(key, 0) >= amount for key, amount in needed)
@@ -107,8 +117,10 @@ def _examine(
         required = required_on_server(cluster, offered, spec)
         if required is None:
             return Status.TOO_SMALL, "does not have the requested capacities", ""
+        if not has_capacity(offered.device, required, {}):
+            return Status.TOO_SMALL, "has too little capacity", ""
         if not has_capacity(offered.device, required, usage.consumed.get(offered.id, {})):
-            return Status.TOO_SMALL, "has too little capacity left", ""
+            return Status.IN_USE, f"by {_holders(usage.sharers[offered.id])}", ""
     except QuantityError as error:
         return Status.ERROR, str(error), ""
     return Status.AVAILABLE, "", ""

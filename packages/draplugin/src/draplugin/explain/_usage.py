@@ -40,6 +40,8 @@ class Usage:
 
     claims: dict[DeviceId, str] = field(default_factory=dict)
     consumed: MutableMapping[DeviceId, Amounts] = field(default_factory=dict)
+    # The claims that have a share of each shared device.
+    sharers: dict[DeviceId, list[str]] = field(default_factory=dict)
 
     @staticmethod
     def of(claims: Iterable[ResourceClaim]) -> Usage:
@@ -56,6 +58,7 @@ class Usage:
                 if result.share_id is None:
                     usage.claims[device_id] = claim_key(claim)
                 else:
+                    usage.sharers.setdefault(device_id, []).append(claim_key(claim))
                     usage.consume(
                         device_id,
                         {

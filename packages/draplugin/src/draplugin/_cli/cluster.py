@@ -71,7 +71,6 @@ async def _read(kubeconfig: str | None, context: str | None, namespace: str | No
         # The client raises NotFound only if no API version has the rules, so none can exist.
         with suppress(NotFound):
             await _add_all(api, _RULES, reading)
-        _complete_rules(reading)
     return reading
 
 
@@ -81,19 +80,6 @@ async def _version(api: Api) -> Version:
         return await api.server_version()
     except (Forbidden, NotFound):
         return NEWEST
-
-
-def _complete_rules(reading: Reading) -> None:
-    """Give each rule without a selector the empty selector, if the scheduler treats it so.
-
-    The API says that such a rule selects no device. Before 1.37, the scheduler applies it to all
-    devices (`applyPatches` in k8s.io/dynamic-resource-allocation/resourceslice/tracker at v0.36).
-    """
-    specs = [obj["spec"] for obj in reading.objects if obj["kind"] == _RULES.kind]
-    incomplete = [spec for spec in specs if "deviceSelector" not in spec]
-    if reading.server < (1, 37):
-        for spec in incomplete:
-            spec["deviceSelector"] = {}
 
 
 async def _add_all(api: Api, resource: Resource, reading: Reading) -> bool:

@@ -21,6 +21,7 @@ from draplugin.explain._lint import Context
 from draplugin.explain._matching import Status, limited_cost
 from draplugin.explain._pod import explain_pod
 from draplugin.explain._report import Explanation, class_names, explain
+from draplugin.explain._taint_rules import completed
 from draplugin.explain._workloads import mapping_at, uses_claims
 
 from .common import (
@@ -126,6 +127,9 @@ def _examine(
         if options.server is None and of_cluster > NEWEST:
             server = known_rules("{}.{}".format(*of_cluster))
         objects = [_in_namespace(obj, options.namespace) for obj in objects]
+        # The rules of an older cluster count as they do there, whichever version is imitated.
+        objects = [dict(completed(obj, of_cluster)) for obj in objects]
+        others = [dict(completed(obj, of_cluster)) for obj in others]
         files = read_cluster(objects, server=server)
         cluster, queries = _queries(options, files, objects, others)
         gaps += _skipped(files, queries)

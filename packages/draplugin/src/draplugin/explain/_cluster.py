@@ -19,7 +19,7 @@ from draplugin.cel import NEWEST, Version
 from . import _extended
 from . import _workloads as workloads
 from ._matching import DeviceId, SelectorResult, evaluate, selector_input
-from ._taint_rules import apply_rules
+from ._taint_rules import apply_rules, completed
 from ._workloads import items_at, mapping_at
 
 
@@ -208,7 +208,7 @@ def read_cluster(
     for obj in map(plain, objects):
         kind = str(obj.get("kind", ""))
         if kind == "DeviceTaintRule":
-            by_kind.setdefault(kind, []).append(obj)
+            by_kind.setdefault(kind, []).append(completed(obj, server))
         elif str(obj.get("apiVersion", "")).startswith(f"{GROUP}/"):
             try:
                 value = read(obj)

@@ -14,9 +14,22 @@ from typing import Any
 from draplugin.api import DeviceClass, ResourceSlice
 from draplugin.api._codec import decode
 from draplugin.api.slice import Device, DeviceTaint
+from draplugin.cel import Version
 
 from ._matching import evaluate, selector_input
 from ._workloads import items_at, mapping_at
+
+
+def completed(obj: Mapping[str, Any], server: Version) -> Mapping[str, Any]:
+    """Give a rule without a selector the empty selector, if this version's scheduler treats it so.
+
+    The API says that such a rule selects no device. Before 1.37, the scheduler applies it to all.
+    """
+    spec = mapping_at(obj, "spec")
+    is_incomplete = obj.get("kind") == "DeviceTaintRule" and spec.get("deviceSelector") is None
+    if is_incomplete and server < (1, 37):
+        return {**obj, "spec": {**spec, "deviceSelector": {}}}
+    return obj
 
 
 def apply_rules(

@@ -74,6 +74,8 @@ class Reader:
         self._claims: dict[str, Listing] = {}
         self._rights: dict[Workload, list[str]] = {}
         self._watchable: set[Workload] = set()
+        # Whether a DeviceTaintRule without a selector taints every device, as before 1.37.
+        self._taints_by_default = False
 
     async def read(self, *, everything: bool) -> None:
         """Read everything, or only what no watch keeps up to date. Raises ApiError."""
@@ -86,6 +88,9 @@ class Reader:
         await _all(map(read_list, self._lists))
         if not self._words:
             return
+        rules = self._taint_rules.items
+        if everything and any("deviceSelector" not in rule["spec"] for rule in rules):
+            self._taints_by_default = await self._cluster.api.server_version() < (1, 37)
         named = set(filter(None, map(_workload_of, self._templates.items)))
         for workload in self._workloads.keys() - named:
             self._rights.pop(workload, None)
@@ -127,12 +132,18 @@ class Reader:
             objects=[
                 *map(_without_charge, self._cluster.peripherals.items.values()),
                 *filter(_workload_of, templates),
-                *(item for listing in others for item in listing.items),
+                *(self._completed(item) for listing in others for item in listing.items),
             ],
             rights=dict(self._rights),
             forbidden=sorted({listing.resource.kind for listing in forbidden}),
             can_forecast=bool(self._words) and not any(found.is_forbidden for found in needed),
         )
+
+    def _completed(self, item: Object) -> Object:
+        """Give a DeviceTaintRule its implied selector, because the client hides the API version."""
+        if self._taints_by_default and item["kind"] == TAINT_RULES.kind:
+            return {**item, "spec": {"deviceSelector": {}, **item["spec"]}}
+        return item
 
     @property
     def _lists(self) -> list[Listing]:

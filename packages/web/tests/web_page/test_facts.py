@@ -1,6 +1,7 @@
 """The page reads the same facts as the plugin, and only those that its settings need."""
 
 import re
+from unittest.mock import AsyncMock
 
 import pytest
 from bluetooth_web.facts import TAINT_RULES
@@ -86,3 +87,10 @@ async def test_claims_are_not_read_for_a_program_that_may_only_be_restarted(clos
     api.may_patch = {""}
     assert "Used by kodi" in await text_of(await closed.open(), "/")
     assert "ResourceClaim" not in api.reads
+
+
+@pytest.mark.parametrize(("version", "is_kept"), [((1, 36), True), ((1, 37), False)])
+async def test_a_rule_without_a_selector_taints_only_before_1_37(closed, api, version, is_kept):
+    api.server_version = AsyncMock(return_value=version)
+    api.put(TAINT_RULES, RULE | {"spec": {"taint": TAINT}})
+    assert ("The administrator keeps" in await text_of(await closed.open(), PLAY)) is is_kept

@@ -28,6 +28,9 @@ _OLD_RULES = re.compile(r"Warning: \S+ DeviceTaintRule is deprecated")
 # With the default of 100, kubectl spends a fifth of a short call in Go's garbage collector:
 # https://go.dev/doc/gc-guide#GOGC
 _GO_SETTINGS = {"GOGC": "400"}
+# Everything up to the next bracket that is not in a JSON string.
+_TO_BRACKET = re.compile(r'(?:[^"\[\]{}]++|"(?:[^"\\]++|\\.)*+")*+[\[\]{}]')
+_MAX_DEPTH = 100
 
 
 class KubectlError(Exception):
@@ -113,6 +116,8 @@ class Kubectl:
             output = process.stdout.read()
             writer.join()
             reader.join()
+        if output.startswith("{") and '"opaque"' in output:
+            output = with_limited_depth(output)
         if process.returncode:
             raise KubectlError("".join(errors), output)
         return output
@@ -276,3 +281,23 @@ def _read(output: IO[str], events: queue.SimpleQueue[Event]) -> None:
         event = json.loads(line)
         events.put(Event(event["type"], event["object"]))
     events.put(_END)
+
+
+def with_limited_depth(text: str) -> str:
+    """Return JSON in which a string replaces each value that is nested too deeply for Python.
+
+    The opaque parameters of a tenant can have 5,000 levels, and `json` fails at about 1,000.
+    """
+    kept = []
+    start = position = depth = 0
+    while found := _TO_BRACKET.match(text, position):
+        position = found.end()
+        if text[position - 1] in "[{":
+            depth += 1
+            if depth == _MAX_DEPTH:
+                kept += (text[start : position - 1], '"nested too deeply"')
+        else:
+            if depth == _MAX_DEPTH:
+                start = position
+            depth -= 1
+    return "".join((*kept, text[start:]))

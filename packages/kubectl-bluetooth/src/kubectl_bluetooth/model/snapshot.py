@@ -25,6 +25,7 @@ from .kinds.taints import Taint
 from .kinds.workloads import WorkloadObject
 from .objects import GROUP, Object, Peripheral, address_of
 from .ownership import RESERVED_FOR
+from .selectors import Verdict
 from .verdict import fault, verdict
 from .workloads import SCREEN, Workload
 
@@ -70,6 +71,8 @@ class Controller:
     taints: Sequence[Taint]
     # The ResourceClaim to which the device is allocated, as namespace/name. Empty if it is free.
     claim: str
+    # Whether a DeviceTaintRule has a selector that may match it, but that cannot be evaluated.
+    may_have_more_taints: bool = False
 
     def __str__(self) -> str:
         address = address_of(self.name)
@@ -201,6 +204,7 @@ class Snapshot:
                 device.attributes,
                 self._taints_of(listed.pool, device),
                 holders.get(device.name, ""),
+                bool(self._rules_with(Verdict.UNKNOWN, listed.pool, device)),
             )
             for listed in self.slices
             for device in listed.devices
@@ -208,8 +212,13 @@ class Snapshot:
 
     def _taints_of(self, pool: str, device: Device) -> list[Taint]:
         """Return the taints that a device has in its ResourceSlice and from DeviceTaintRules."""
-        rules = (rule for rule in self.taint_rules if rule.applies_to(pool, device.name))
+        rules = self._rules_with(Verdict.MATCHES, pool, device)
         return [*device.taints, *(rule.taint for rule in rules)]
+
+    def _rules_with(self, verdict: Verdict, pool: str, device: Device) -> list[TaintRule]:
+        """Return the DeviceTaintRules that have this verdict for a device."""
+        rules = self.taint_rules
+        return [rule for rule in rules if rule.verdict(pool, device, self.classes) is verdict]
 
     @cached_property
     def _controllers_by_name(self) -> Mapping[str, Controller]:

@@ -103,7 +103,7 @@ def patch_to_remove_claim(item: WorkloadObject) -> Object:
         return {}
     patch = _pod(item, {}, "", "") | {"metadata": {"annotations": {BEFORE: None}}}
     if item.strategy.type == "Recreate":
-        with suppress(KeyError, ValueError):
+        with suppress(KeyError, ValueError, RecursionError):
             patch["spec"]["strategy"] = json.loads(item.annotations[BEFORE])
     return _pruned(patch)
 

@@ -38,6 +38,9 @@ SETTINGS = {
 # The option without which `use` keeps the earlier settings of a workload.
 RESET = "--reset-options"
 
+# The most devices that Kubernetes allocates to one claim. It accepts a request for any number.
+_MOST_DEVICES = 32
+
 
 @dataclass(frozen=True)
 class Selection:
@@ -80,7 +83,7 @@ class Selection:
             for toleration in option.tolerations:
                 end_after = toleration.seconds or end_after
             if len(request.options) > 1:
-                players = option.count or 1
+                players = min(option.count or 1, _MOST_DEVICES)
             elif name := compared_with("name", selectors) or compared_with("address", selectors):
                 named.append(name)
             else:

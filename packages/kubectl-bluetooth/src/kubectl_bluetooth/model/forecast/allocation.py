@@ -15,7 +15,7 @@ from typing import NamedTuple
 from ..claims.selector_mismatch import expressions
 from ..kinds.claims import Devices, RequestOption
 from ..objects import GROUP
-from ..selectors import is_understood
+from ..selectors import Verdict, verdict
 from ..snapshot import Controller, Snapshot, once_per_snapshot
 from .matching import matching, may_be_ours, untolerated
 
@@ -73,17 +73,20 @@ def unmodelled(cluster: Snapshot, devices: Devices) -> Iterator[str]:
         for option in request.options:
             if option.asks_for_capacity:
                 yield "a request for capacity"
-            if not _is_understood(cluster, option):
+            verdicts = _verdicts(cluster, option)
+            if Verdict.UNKNOWN in verdicts:
                 yield "a selector that only the scheduler can evaluate"
+            # The scheduler gives up if it tries that device before it has found enough others.
+            if Verdict.FAILS in verdicts and Verdict.MATCHES in verdicts:
+                yield "a selector that fails for some devices"
+            if any(found.may_have_more_taints for found in matching(cluster, option)):
+                yield "a request for controllers that a DeviceTaintRule may taint"
 
 
 @once_per_snapshot
-def _is_understood(cluster: Snapshot, option: RequestOption) -> bool:
-    return all(
-        is_understood(selector, controller.attributes)
-        for selector in expressions(cluster, option)
-        for controller in matching(cluster, option)
-    )
+def _verdicts(cluster: Snapshot, option: RequestOption) -> set[Verdict]:
+    selectors = expressions(cluster, option)
+    return {verdict(selectors, controller.attributes) for controller in cluster.controllers}
 
 
 def allocate(wanted: Sequence[Request], node: str, free: frozenset[str]) -> Allocation | None:
@@ -118,10 +121,12 @@ def _choices(request: Request, node: str, free: frozenset[str]) -> Iterator[Sequ
         near = [controller for controller in option.candidates if controller.node == node]
         needed = max(len(near), 1) if option.needed is None else option.needed
         tolerated = [controller for controller in near if controller.name not in option.tainted]
+        if len(tolerated) < needed:
+            continue  # `combinations` would allocate memory for any count that a tenant has written
         if not option.only_watches:
             usable = [controller for controller in tolerated if controller.name in free]
             yield from combinations(usable, needed)
-        elif len(tolerated) >= needed:
+        else:
             yield ()
 
 

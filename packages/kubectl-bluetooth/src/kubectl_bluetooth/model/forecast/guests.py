@@ -146,6 +146,6 @@ def lost_guests(
 
 def _would_take(cluster: Snapshot, template: Template, gamepad: Controller) -> bool:
     """Return whether a claim from a template would take a gamepad as a guest."""
-    names = template.claim_annotations.get(GUESTS, "").split(",")
+    names = template.claim_annotations.get(GUESTS, "").replace(",", " ").split()
     requests = tuple(request for request in template.devices.requests if request.name in names)
     return can_get(cluster, Devices(requests), gamepad)

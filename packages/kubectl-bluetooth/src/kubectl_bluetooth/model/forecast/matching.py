@@ -55,6 +55,6 @@ def untolerated(controller: Controller, option: RequestOption) -> list[Taint]:
     return [
         taint
         for taint in controller.taints
-        if taint.effect != "None"
+        if taint.effect in ("NoSchedule", "NoExecute")
         and not any(toleration.tolerates(taint) for toleration in option.tolerations)
     ]

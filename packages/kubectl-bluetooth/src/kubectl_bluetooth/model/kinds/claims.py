@@ -24,7 +24,8 @@ RESERVE = f"{GROUP}/reserve"
 SWITCH_OFF = f"{GROUP}/switch-off-idle"
 
 
-def _selectors(owner: Object) -> tuple[str, ...]:
+def selectors_of(owner: Object) -> tuple[str, ...]:
+    """Return the CEL expressions in the field `selectors` of a request, a class or a rule."""
     return tuple(at(selector, "cel").get("expression", "") for selector in at(owner, "selectors"))
 
 
@@ -55,13 +56,15 @@ class Config(NamedTuple):
         parameters = opaque.get("parameters")
         if not isinstance(parameters, dict):
             parameters = {}
+        order = parameters.get("order")
+        host_users = parameters.get("hostUsers")
         return cls(
             driver=opaque.get("driver", ""),
             requests=tuple(at(block, "requests")),
             discovery=_words(parameters.get("discovery")),
             inputs=_words(parameters["inputs"]) if "inputs" in parameters else None,
-            order=parameters.get("order"),
-            host_users=parameters.get("hostUsers"),
+            order=order if isinstance(order, str) else None,
+            host_users=host_users if isinstance(host_users, bool) else None,
             parameters=parameters,
         )
 
@@ -88,7 +91,7 @@ class RequestOption:
         """Parse `exactly`, or one entry of `firstAvailable`."""
         return cls(
             device_class=option.get("deviceClassName", ""),
-            selectors=_selectors(option),
+            selectors=selectors_of(option),
             count=None if option.get("allocationMode") == "All" else option.get("count", 1),
             tolerations=tuple(map(Toleration.parse, at(option, "tolerations"))),
             has_admin_access=bool(option.get("adminAccess")),
@@ -242,7 +245,7 @@ class DeviceClass(Resource):
         """Parse a DeviceClass."""
         config = tuple(map(Config.parse, at(item, "spec", "config")))
         resource = at(item, "spec").get("extendedResourceName", "")
-        return cls(Metadata.parse(item), _selectors(at(item, "spec")), config, resource)
+        return cls(Metadata.parse(item), selectors_of(at(item, "spec")), config, resource)
 
     @property
     def is_ours(self) -> bool:

@@ -6,6 +6,8 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 from ..objects import GROUP, Object
+from ..selectors import Verdict, verdict
+from .claims import DeviceClass, selectors_of
 from .metadata import Metadata, at
 from .taints import Taint
 
@@ -51,30 +53,43 @@ class TaintRule(NamedTuple):
     """A DeviceTaintRule."""
 
     taint: Taint
-    # A rule without a selector taints no device.
-    has_selector: bool
+    selects_nothing: bool
     # The fields of the selector. None matches every device.
     driver: str | None
     pool: str | None
     device: str | None
+    # Only Kubernetes 1.34 and earlier have these two fields.
+    device_class: str | None
+    selectors: tuple[str, ...]
 
     @classmethod
     def parse(cls, item: Object) -> TaintRule:
         """Parse a DeviceTaintRule.
 
         An empty selector matches every device. Kubernetes 1.38 spells that as `all: true`.
+        Before 1.37, which is the first release with this kind in v1, so does a missing selector
+        (`applyPatches` in k8s.io/dynamic-resource-allocation/resourceslice/tracker).
         """
         spec = at(item, "spec")
         selector = at(spec, "deviceSelector")
+        is_old = item.get("apiVersion", "").endswith(("/v1alpha3", "/v1beta2"))
         return cls(
             taint=Taint.parse(at(spec, "taint"), Metadata.parse(item).name),
-            has_selector=spec.get("deviceSelector") is not None,
+            selects_nothing=spec.get("deviceSelector") is None and not is_old,
             driver=selector.get("driver"),
             pool=selector.get("pool"),
             device=selector.get("device"),
+            device_class=selector.get("deviceClassName"),
+            selectors=selectors_of(selector),
         )
 
-    def applies_to(self, pool: str, device: str) -> bool:
-        """Return whether the rule taints a device of this driver."""
+    def verdict(self, pool: str, device: Device, classes: Mapping[str, DeviceClass]) -> Verdict:
+        """Return whether the rule selects a device of this driver. Only MATCHES adds the taint."""
         is_in_pool = self.driver in (None, GROUP) and self.pool in (None, pool)
-        return self.has_selector and is_in_pool and self.device in (None, device)
+        if self.selects_nothing or not is_in_pool or self.device not in (None, device.name):
+            return Verdict.EXCLUDES
+        if self.device_class is None:
+            return verdict(self.selectors, device.attributes)
+        if self.device_class not in classes:
+            return Verdict.EXCLUDES
+        return verdict((*classes[self.device_class].selectors, *self.selectors), device.attributes)

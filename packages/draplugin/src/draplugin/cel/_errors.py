@@ -58,4 +58,7 @@ class CostExceededError(AbortedError):
     """The evaluation exceeds the cost limit of the scheduler."""
 
     def __init__(self, limit: int) -> None:
-        super().__init__(f"the expression exceeds the cost limit of {limit} for this device")
+        super().__init__(
+            f"the expression exceeds the cost limit of {limit} for this device, as draplugin counts"
+            " the cost; the scheduler may still evaluate it"
+        )

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+import random
 from typing import Any
 
 import pytest
@@ -139,3 +141,37 @@ def test_invalid_parameters_are_refused_with_the_accepted_values(block: Any, mes
 def test_an_invalid_block_is_refused_even_if_a_later_one_overrides_it() -> None:
     with pytest.raises(ParameterError, match="at least one class"):
         combine(Parameters, [{"inputs": []}, {"inputs": ["joystick"]}])
+
+
+KEYS = [
+    *("inputs", "axes", "discovery", "feedback", "lights", "order", "hostUsers", "wakePress"),
+    *("kind", "ABS_X", "fuzz", "flat", "player", "color", "[0]", ""),
+]
+SCALARS = [None, True, -1, 2, 2**70, 1.5, 1e308, "", "joystick", "udev", "paired", "#ff0040", "\0"]
+
+
+def any_json(chance, depth):
+    kind = chance.choice("sslmm" if depth else "s")
+    if kind == "l":
+        return [any_json(chance, depth - 1) for _ in range(chance.randrange(3))]
+    if kind == "m":
+        return {chance.choice(KEYS): any_json(chance, depth - 1)}
+    return chance.choice(SCALARS)
+
+
+def test_any_json_is_refused_or_can_be_recorded_and_read_again() -> None:
+    chance = random.Random(seed := random.getrandbits(32))
+    print("seed", seed)
+    accepted = 0
+    for _ in range(3000):
+        value = any_json(chance, 2)
+        block = chance.choice([value, {chance.choice(KEYS): value}, {"axes": {"ABS_X": value}}])
+        try:
+            parameters = combine(Parameters, [block])
+        except ParameterError:
+            continue
+        accepted += 1
+        assert len(parameters.axes_by_code) == len(parameters.axes)
+        recorded = json.loads(json.dumps(parameters.to_json()))
+        assert combine(Parameters, [recorded]) == parameters
+    assert accepted > 20

@@ -1,13 +1,21 @@
 """What a claim records if it takes guests, and the silent players that it gets if it keeps room."""
 
 import json
+import random
 from dataclasses import replace
 from unittest.mock import AsyncMock
 
 import pytest
+from bluetooth_operator import names
 from bluetooth_operator.act.kubelet.prepare import RETRY_TIMEOUT
 from bluetooth_operator.claims.entry import entry
-from bluetooth_operator.claims.guests import MAX_OPTIONS, GuestOption, guest_options
+from bluetooth_operator.claims.guests import (
+    MAX_OPTIONS,
+    GuestOption,
+    guest_options,
+    named_requests,
+    unknown_requests,
+)
 from bluetooth_operator.claims.prepared import prepared_controllers
 from bluetooth_operator.plan.claims.eviction_after_device_change import (
     claims_to_update,
@@ -337,3 +345,15 @@ async def test_a_vacant_player_has_analog_triggers_even_if_a_switch_pro_is_playe
         )
     await node.prepare(claim(ROOM, HIGH, LOW))
     assert [player.model for player in node.world.vacant] == [LOW]
+
+
+def test_any_annotation_names_each_request_at_most_once():
+    chance = random.Random(seed := random.getrandbits(32))
+    print("seed", seed)
+    pieces = ["pad", "pad,", ",", " ", "\n", "pad/n1", "é", "\0", "pad," * 65_000]
+    for _ in range(30):
+        text = "".join(chance.choices(pieces, k=3))
+        asking = claim({names.GUESTS_ANNOTATION: text, names.KEEP_ROOM_ANNOTATION: text})
+        named = named_requests(asking, names.GUESTS_ANNOTATION)
+        assert len(named) == len(set(named))
+        assert len(list(unknown_requests(asking))) == (named not in ([], ["pad"]))

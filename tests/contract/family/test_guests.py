@@ -10,10 +10,12 @@ import time
 import pytest
 import pytest_asyncio
 from bluetooth_operator.kinds.resources import PERIPHERALS
+from draplugin.kube import PODS, RESOURCECLAIMS
 
 from harness.bluetooth.controllers import DualSense
 from harness.scenario import web
 from harness.scenario.installation import OPERATOR, RELAY
+from harness.scenario.memory import read_memory, read_peak
 from harness.scenario.phone import phone as browser
 from harness.scenario.scenario import DUALSENSE, condition
 from harness.scenario.waiting import until
@@ -228,3 +230,77 @@ async def test_an_xbox_controller_takes_the_vacant_player_of_a_dualsense(
     await has_reason(xbox, "Ready")
     await retroarch.has_players((xbox, 2), (red, 1))
     await xbox.unpair()
+
+
+def copies(name, count):
+    return f"[{','.join([name] * count)}]"
+
+
+def chain(length):
+    return "device.attributes['d']" + ".?x.orValue(dyn({}))" * length + " != dyn(1)"
+
+
+LONG_TEXT = f"'{'a' * 40}'.replace('a', '{'b' * 1000}')"
+# Selectors that the API server accepts. A request has room for only some of them.
+HOSTILE = (
+    [
+        'timestamp("2020-01-01T00:00:00Z").getHours("+24:00") >= 0',
+        'timestamp("0001-01-01T00:00:00Z").getHours("-01:00") >= 0',
+        f'int("{"0" * 4400}1") == 1',
+        (
+            f"cel.bind(s, {LONG_TEXT}, cel.bind(a, {copies('s', 60)},"
+            f" '%s'.format([{copies('a', 40)}]).size() > 0))"
+        ),
+        (
+            f"cel.bind(a, lists.range(3000), cel.bind(b, {copies('a', 60)},"
+            f" {copies('b', 80)}.flatten(2).size() > 0))"
+        ),
+    ],
+    ["!" * 600 + "true", "!" * 9000 + "true", chain(18), chain(40)],
+)
+
+
+def claim_with(red, selectors):
+    """Return a claim for Red that takes a guest only after the operator has tried each selector."""
+    claim = red.claim_manifest({"order": "connected"})
+    claim["metadata"]["annotations"] = {"bluetooth.liken.sh/guests": "controller"}
+    (request,) = claim["spec"]["devices"]["requests"]
+    own = request.pop("exactly")
+    gamepad = 'device.attributes["bluetooth.liken.sh"].?inputKind.orValue("") == "gamepad"'
+    request["firstAvailable"] = [own | {"name": "red"}]
+    for number, texts in enumerate([*((text, "false") for text in selectors), (gamepad,)]):
+        listed = [{"cel": {"expression": text}} for text in texts]
+        request["firstAvailable"].append(own | {"name": f"other-{number}", "selectors": listed})
+    return claim
+
+
+async def test_no_selector_of_a_tenant_fills_the_memory_or_keeps_a_gamepad_from_being_blocked(
+    red, friend, game, product
+):
+    await pair(friend)
+    before = await product.container(OPERATOR, "operator")
+    for selectors in HOSTILE:
+        await red.api.create(RESOURCECLAIMS, claim_with(red, selectors))
+        await red.api.create(PODS, red.pod_manifest())
+        await red.wait_until_running()
+        await has_reason(friend, "Waiting")
+        began = time.monotonic()
+        await game.plugin("block", friend.address)
+        await friend.wait_for(
+            "the blocked gamepad is disconnected",
+            PERIPHERALS,
+            friend.name,
+            lambda it: condition(it, "Connected").get("status") == "False",
+        )
+        print(f"The block took {time.monotonic() - began:.1f} s")
+        await red.press()
+
+        operator = await product.container(OPERATOR, "operator")
+        memory = read_memory(product.cgroup(operator))
+        peak = read_peak(product.cgroup(operator))
+        print(f"The operator's peak is {peak:.1f} of {memory.limit:.0f} MiB")
+        assert (operator["containerID"], memory.oom_kills) == (before["containerID"], 0)
+        assert peak < memory.limit
+        await red.end_pod()
+        await game.plugin("unblock", friend.address)
+        await friend.wake()

@@ -288,7 +288,7 @@ def with_limited_depth(text: str) -> str:
 
     The opaque parameters of a tenant can have 5,000 levels, and `json` fails at about 1,000.
     """
-    kept = []
+    kept: list[str] = []
     start = position = depth = 0
     while found := _TO_BRACKET.match(text, position):
         position = found.end()

@@ -97,7 +97,12 @@ def household(*, nodes=(PAD_NODE,), spec=None, status=None, device=None, states=
 
 def waiting_for(*seats):
     possible = tuple(address.colons for address in (*seats, FRIEND))
-    return {"guest": True, "seat": FRIEND.colons, "possible_seats": possible}
+    return {
+        "guest": True,
+        "seat": FRIEND.colons,
+        "possible_seats": possible,
+        "can_join": bool(seats),
+    }
 
 
 def written(world, address=FRIEND):
@@ -314,11 +319,12 @@ def test_the_peripheral_shows_where_a_guest_plays(facts, shown, player, possible
     assert (status.claims, status.pods) == ((), ())
 
 
-def test_a_claimed_gamepad_and_a_second_guest_have_no_player_while_a_guest_plays():
+@pytest.mark.parametrize(("can_join", "reason"), [(False, "Waiting"), (True, "Ready")])
+def test_the_relay_decides_whether_a_second_guest_can_replace_the_first(can_join, reason):
     second = {"guest": True, "seat": BLUE.colons, "possible_seats": (RED.colons, BLUE.colons)}
-    world = household(states=PLAYING | {BLUE: second})
+    world = household(states=PLAYING | {BLUE: second | {"can_join": can_join}})
     assert written(world, RED).status.player is None
-    assert guest_condition(world, BLUE).reason == "Waiting"
+    assert guest_condition(world, BLUE).reason == reason
 
 
 def test_one_event_names_a_loan_and_no_later_change_of_the_guest_repeats_it():

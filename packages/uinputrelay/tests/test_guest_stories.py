@@ -16,7 +16,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from uinputrelay._engine.players import read_players, write_players
-from uinputrelay._engine.seating import PAUSE, REST, Gamepad, possible_seats, seat
+from uinputrelay._engine.seating import PAUSE, REST, Gamepad, can_join, possible_seats, seat
 
 # fmt: off
 STORIES = {
@@ -140,19 +140,23 @@ OTHERS = st.sampled_from(
 
 
 @given(st.lists(PRESSES | WISHES | OTHERS, max_size=40))
-def test_no_guest_harms_a_claimed_gamepad_and_the_possible_seats_are_true(steps):
+def test_no_guest_harms_a_claimed_gamepad_and_what_the_relay_promises_is_true(steps):
     room = Room()
     room.do("wait 0")
     for step in steps:
         name, word, *_ = step.split()
         before = room.players
         was_possible = name in before and step[-1] in possible_seats(room.group, before, name)
+        was_waiting = name in before and name in GUESTS and name not in room.order
+        was_promised = name in before and can_join(room.group, before, name, room.now)
         room.do(step)
         players = room.players
         assert sorted(player.seat for player in players.values()) == sorted(players)
         assert read_players(write_players(players), room.now) == players
         if word == "press" and name in players and name not in GUESTS:
             assert name in room.order
+        if word == "press":
+            assert was_promised == (was_waiting and name in room.order)
         if word == "wants" and name in players and players[name].connection:
             assert (players[name].seat == step[-1]) == was_possible
         for other in before.keys() & players.keys():

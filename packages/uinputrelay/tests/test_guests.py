@@ -64,6 +64,15 @@ def test_a_waiting_guest_tries_again_with_each_press_and_only_then(relay):
     assert relay.send("G", TAP) == "B"
 
 
+def test_the_relay_says_whether_the_next_press_of_a_guest_gets_a_player(relay):
+    relay.play("A")
+    assert [relay.players.can_join(name) for name in "ABGH"] == [False, False, True, True]
+    relay.play("G")
+    assert not any(map(relay.players.can_join, "ABGH"))
+    relay.switch_off("G")
+    assert relay.players.can_join("H")
+
+
 def test_a_guest_that_plays_needs_no_python_for_its_events(relay):
     relay.play("G")
     forwarder = relay.nodes["G"].forwarder

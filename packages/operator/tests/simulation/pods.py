@@ -102,8 +102,18 @@ class Relay:
         granted = self._granted.get(address, "")
         is_guest = bool(group) and address in self.guests
         return PeripheralState(
-            address, nodes, seat=seat, possible_seats=group, granted_seat=granted, guest=is_guest
+            address,
+            nodes,
+            seat=seat,
+            possible_seats=group,
+            granted_seat=granted,
+            guest=is_guest,
+            can_join=is_guest and seat in self.guests and self._has_free_seat(group),
         )
+
+    def _has_free_seat(self, group: tuple[str, ...]) -> bool:
+        """Nobody presses a simulated pad, so only a guest that was given a seat occupies one."""
+        return any(self._seats[it] not in self.guests for it in group if it not in self.guests)
 
     @property
     def guests(self) -> set[str]:

@@ -294,7 +294,8 @@ class PeripheralState:
     player. They are empty if ``seat`` is. ``granted_seat`` repeats ``wanted_seat`` once the relay
     has granted it, even if the gamepad has moved on since then. ``guest`` means that the gamepad is
     in a group as a guest. When it turns false, the group gets none of its events any more. A
-    gamepad whose ``seat`` is a guest feeds no program.
+    gamepad whose ``seat`` is a guest feeds no program. ``can_join`` means that the gamepad is a
+    guest without a player, and that its next press would get one.
     """
 
     address: Address
@@ -309,6 +310,7 @@ class PeripheralState:
     possible_seats: _Addresses = field(default=(), kw_only=True)
     granted_seat: Address = field(default="", kw_only=True)
     guest: bool = field(default=False, kw_only=True)
+    can_join: bool = field(default=False, kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -345,6 +347,7 @@ class Observed:
                         possible_seats=list(peripheral.possible_seats),
                         granted_seat=peripheral.granted_seat,
                         guest=peripheral.guest,
+                        can_join=peripheral.can_join,
                     ),
                 }
                 for peripheral in self.peripherals

@@ -21,7 +21,7 @@ from .._mirrors.layouts import family_of
 from .._mirrors.split import is_gamepad
 from .._model import DesiredPeripheral, DesiredState, MirrorId
 from .node import MirroredNode
-from .seating import PAUSE, REST, Gamepad, Player, possible_seats, seat
+from .seating import PAUSE, REST, Gamepad, Player, can_join, possible_seats, seat
 
 _log = logging.getLogger("uinputrelay")
 
@@ -59,6 +59,7 @@ class Players:
         self._singles: dict[str, Player] = {}
         self._seats: dict[str, tuple[str, ...]] = {}
         self._guests: set[str] = set()
+        self._able_to_join: set[str] = set()
         try:
             self._players = read_players(store.take_data(_KEPT), clock())
         except (ValueError, RecursionError) as error:
@@ -75,6 +76,10 @@ class Players:
     def is_guest(self, address: str) -> bool:
         """Return whether a gamepad is in a group as a guest."""
         return address in self._guests
+
+    def can_join(self, address: str) -> bool:
+        """Return whether a gamepad is a guest that waits, and its next press would get a seat."""
+        return address in self._able_to_join
 
     def is_waiting(self, address: str) -> bool:
         """Return whether a gamepad feeds the mirror of a guest, which no program reads."""
@@ -94,7 +99,7 @@ class Players:
         return player.granted_seat if player else ""
 
     def update(self, desired: DesiredState, is_on_cable: Callable[[str], bool]) -> bool:
-        """Apply the rule, and return whether a seat, a granted seat or a possible seat has changed.
+        """Apply the rule, and return whether the result of a query about seats has changed.
 
         Call this before any event of a new input node is forwarded.
         """
@@ -109,11 +114,14 @@ class Players:
         now = self._clock()
         players: dict[str, Player] = {}
         self._seats = {}
+        self._able_to_join = set()
         for family in _families(desired, gamepads):
             group = [observed[node.address] for node in family]
             players |= seat(group, before, now)
             for node in family:
                 self._seats[node.address] = possible_seats(group, players, node.address)
+                if can_join(group, players, node.address, now):
+                    self._able_to_join.add(node.address)
         self._singles = {}
         for address in observed.keys() - players.keys():
             single = seat([observed[address]], before, now)[address]
@@ -140,9 +148,14 @@ class Players:
                 node.await_next_press()
         return choices != self._choices()
 
-    def _choices(self) -> dict[str, tuple[str, str, tuple[str, ...]]]:
+    def _choices(self) -> dict[str, tuple[str, str, tuple[str, ...], bool]]:
         return {
-            address: (player.seat, player.granted_seat, self.seats_for(address))
+            address: (
+                player.seat,
+                player.granted_seat,
+                self.seats_for(address),
+                self.can_join(address),
+            )
             for address, player in (self._singles | self._players).items()
         }
 

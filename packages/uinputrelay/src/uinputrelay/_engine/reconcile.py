@@ -557,6 +557,7 @@ class Engine:
             possible_seats=self._players.seats_for(peripheral.address),
             granted_seat=self._players.granted_seat_of(peripheral.address),
             guest=self._players.is_guest(peripheral.address),
+            can_join=self._players.can_join(peripheral.address),
         )
 
     def _node_state(self, node: MirroredNode) -> NodeState:

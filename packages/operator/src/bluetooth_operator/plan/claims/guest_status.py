@@ -8,9 +8,8 @@ from ...kinds.conditions import Condition, condition
 from ...kinds.peripheral import MAX_PODS, GuestStatus, Peripheral
 from ...kinds.reasons import Reason
 from ...world import World
-from ..controllers.controller import controllers, is_reachable
 from .loans import Loan, loan_of, verdicts
-from .player_numbers import player_of, seats_by_player
+from .player_numbers import player_of
 
 GUEST = "Guest"
 
@@ -40,7 +39,7 @@ def guest_condition(world: World, address: Address) -> Condition | None:
     if player := player_of(world, address):
         message = f"The gamepad is player {player} in claim {claim}, as a guest."
         return condition(GUEST, True, Reason.PLAYING, message)
-    if _has_free_player(world, address):
+    if world.relay_state(address).can_join:
         message = f"Press a button, and the gamepad takes a free player of claim {claim}."
         return condition(GUEST, True, Reason.READY, message)
     message = (
@@ -48,18 +47,3 @@ def guest_condition(world: World, address: Address) -> Condition | None:
         " gamepad off, and then press a button."
     )
     return condition(GUEST, True, Reason.WAITING, message)
-
-
-def _has_free_player(world: World, address: Address) -> bool:
-    """Return whether a waiting guest would get a player with its next press.
-
-    The relay offers a guest no seat of a claimed gamepad that is on, but does offer the seats of
-    other guests, because a user may choose them.
-    """
-    states = (
-        world.relay_state(controller.address)
-        for controller in controllers(world)
-        if is_reachable(world, controller)
-    )
-    taken = {state.seat for state in states if state.guest}
-    return any(seat.colons not in taken for seat in seats_by_player(world, address).values())

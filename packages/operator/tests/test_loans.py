@@ -58,10 +58,13 @@ def allocated(claim, device):
     return AllocatedClaim(claim, (allocation,), (f"{claim.namespace}/pod",), pod_uids=("p1",))
 
 
-def household(*, nodes=(PAD_NODE,), spec=None, status=None, device=None, states=None, **changes):
+def household(
+    *, nodes=(PAD_NODE,), spec=None, status=None, device=None, states=None, blue=PAD_NODE, **changes
+):
     """A game has RED, which is off. FRIEND is on and free, and BLUE is off and free.
 
     The first four arguments describe FRIEND, and `states` are changes of what the relay reports.
+    `blue` is the input node of BLUE.
     """
     build = Build()
     pads = [
@@ -72,7 +75,7 @@ def household(*, nodes=(PAD_NODE,), spec=None, status=None, device=None, states=
     for raw, address in zip(objects, (RED, BLUE), strict=True):
         raw["metadata"] |= {"name": address.dashes, "uid": address.dashes}
     objects.append(build.peripheral_object(**spec or {}) | {"status": status or {}})
-    snapshots = {RED: (PAD_NODE,), BLUE: (PAD_NODE,), FRIEND: nodes}
+    snapshots = {RED: (PAD_NODE,), BLUE: (blue,), FRIEND: nodes}
     bonds = [replace(build.stored(*own), device=address) for address, own in snapshots.items()]
     states = {FRIEND: waiting_for(RED), **(states or {})}
     relay = tuple(
@@ -154,6 +157,11 @@ def cel(expression):
 EXPONENTIAL = "[1]" + ".map(x, {x: x})" * 40 + ".size() > 0"
 TWO_GAMES = {"prepared": (claimed(), claimed(BLUE, SECOND_GAME))}
 TWO_TENANTS = {"prepared": (claimed(), claimed(BLUE, FOREIGN))}
+WITHOUT_GUESTS = {
+    "prepared": (claimed(), claimed(BLUE, FOREIGN, guest_options=(), group="")),
+    "allocated": (allocated(GAME, RED.dashes), allocated(FOREIGN, BLUE.dashes)),
+}
+RESERVE = f"""run: kubectl patch peripheral {FRIEND.dashes} --type merge -p '{{"spec": {{"reservedFor": "games"}}}}'"""
 EXCLUDING = GuestOption("pads", ("false",))
 OFF = {"device": {"connected": False}}
 WAS_LENT = {"status": {"guest": {"claim": str(GAME), "pods": ["games/pod"]}}}
@@ -172,6 +180,10 @@ LENT = {
     "the relay has no mirrors yet": {"relay": Observed()},
     "it is reserved for the namespace": {"spec": {"reservedFor": "games"}},
     "it is reserved for one of two tenants": TWO_TENANTS | {"spec": {"reservedFor": "games"}},
+    "another tenant has a sound server": {
+        "allocated": (allocated(GAME, RED.dashes), allocated(FOREIGN, f"{RADIO.dashes}-media"))
+    },
+    "another tenant has a remote": WITHOUT_GUESTS | {"blue": REMOTE_NODE},
     "the second alternative matches": {"prepared": (claimed(RED, GAME, EXCLUDING, OPTION),)},
     "a second claim excludes it": {"prepared": (claimed(), claimed(BLUE, SECOND_GAME, EXCLUDING))},
     "two requests of one claim match": {"prepared": (claimed(), claimed(BLUE, group="second"))},
@@ -211,10 +223,17 @@ REFUSED = {
     ),
     "the only player is watched": ({"preparing": [Preparation(watched={RED})]}, "Unavailable", "watches"),
     "never connected": ({"nodes": ()}, "Pending", "not known yet"),
-    "reserved": ({"spec": {"reservedFor": "office"}}, "Reserved", "namespace office"),
-    "two tenants": (TWO_TENANTS, "SeveralNamespaces", "reservedFor"),
+    "reserved": ({"spec": {"reservedFor": "office"}}, "Reserved", RESERVE),
+    "two tenants": (TWO_TENANTS, "SeveralNamespaces", "node-1: games, office."),
+    "another tenant has a gamepad": (WITHOUT_GUESTS, "SeveralNamespaces", RESERVE),
+    "the same before the claims are listed": (
+        WITHOUT_GUESTS | WAS_LENT | {"allocated": None}, "SeveralNamespaces", ""
+    ),
+    "a reservation would not help": (
+        WITHOUT_GUESTS | {"nodes": (replace(PAD_NODE, vendor=1),)}, "OtherModel", ""
+    ),
     "another tenant's claim is only allocated": (
-        {"allocated": (allocated(FOREIGN, f"{RADIO.dashes}-media"),)}, "SeveralNamespaces", ""
+        {"allocated": (allocated(FOREIGN, BLUE.dashes),)}, "SeveralNamespaces", ""
     ),
     "two claims": (TWO_GAMES, "SeveralClaims", "games/chess, games/kart"),
     "the claim excludes it": (asking("true", "false"), "NotSelected", "games/kart excludes"),

@@ -30,7 +30,7 @@ from ..controllers.descriptions import is_gamepad
 from ..controllers.snapshots import snapshots_of
 from .device_limit import relayed_devices
 from .eligibility import most_helpful, why_ineligible
-from .readers import reserved_for
+from .readers import reservation_command, reserved_for
 from .refusal import Refusal
 from .releases import is_claimed, released_at
 from .resource_slice import device_of
@@ -41,6 +41,7 @@ from .selectors import Matcher
 # may be restarting.
 PAUSE = 60.0
 _JOYSTICK = "joystick"
+_BY_RESTART = "The program can claim it at a restart, which ends the running game."
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,7 +99,7 @@ def _verdict(world: World, controller: Controller, free_gamepads: int) -> Loan |
         return Refusal(
             Reason.UNAVAILABLE,
             "The gamepad is never lent, because it has no device file with only a gamepad's"
-            " controls, and without keys for typing. Restart the program, so that it can claim it.",
+            f" controls, and without keys for typing. {_BY_RESTART}",
         )
     requests = _permitted(world, address)
     if not isinstance(requests, Refusal):
@@ -108,17 +109,15 @@ def _verdict(world: World, controller: Controller, free_gamepads: int) -> Loan |
     loan = _loan(world, controller, requests, node)
     if isinstance(loan, Refusal):
         return loan
-    return _why_not_yet(world, address, loan.claim) or loan
+    refusal = _why_contested(world, address, requests, loan)
+    return refusal or _why_not_yet(world, address, loan.claim) or loan
 
 
 def _why_unavailable(world: World, controller: Controller) -> Refusal | None:
     """Return why a gamepad is lent to no claim at all, or None."""
     if not world.lends_gamepads:
-        return Refusal(
-            Reason.DISABLED,
-            "An administrator has switched guests off. Restart the program, so that it can claim"
-            " the gamepad.",
-        )
+        message = "The gamepad is not lent, because an administrator has switched guests off."
+        return Refusal(Reason.DISABLED, f"{message} {_BY_RESTART}")
     peripheral = world.objects.peripherals.get(controller.address)
     if peripheral is None or peripheral.adapter != controller.adapter:
         return Refusal(Reason.PENDING, "The operator has not read the gamepad's Peripheral yet.")
@@ -153,32 +152,62 @@ def _lent_node(snapshots: Sequence[Snapshot]) -> int | None:
 
 
 def _permitted(world: World, address: Address) -> list[Request] | Refusal:
-    """Return the requests of the namespace that may get a gamepad, or why there is none."""
+    """Return the requests of the namespaces that may get a gamepad, or why there is none."""
     owner = reserved_for(world, address)
-    claims = (
-        *(claimed.claim for claimed in world.prepared),
-        *(claim.ref for claim in world.allocated or ()),
+    hosts = _hosts(world)
+    if requests := [found for found in hosts if owner in ("", hosts[found].claim.namespace)]:
+        return requests
+    namespace = min(host.claim.namespace for host in hosts.values())
+    return Refusal(
+        Reason.RESERVED,
+        f"The gamepad is reserved for the namespace {owner}, where no claim takes guests. To hand"
+        f" it over to the namespace {namespace}, run: {reservation_command(address, namespace)}",
     )
-    if not owner and len({claim.namespace for claim in claims}) > 1:
+
+
+def _why_contested(
+    world: World, address: Address, requests: list[Request], loan: Loan
+) -> Refusal | None:
+    """Return why a loan would favour one of several programs, or None.
+
+    `requests` are all requests that accept the gamepad. No ResourceQuota counts a guest, so a
+    namespace must not borrow the gamepads that another namespace may need.
+    """
+    namespaces = _namespaces_with_gamepads(world)
+    if len(namespaces) > 1 and not reserved_for(world, address):
+        namespace = loan.claim.namespace
         return Refusal(
             Reason.SEVERAL_NAMESPACES,
-            f"Claims of several namespaces have devices of node {world.node}, so a gamepad is lent"
-            " only within the namespace for which it is reserved. Set spec.reservedFor.",
+            f"The gamepad cannot join a game, because programs in several namespaces have gamepads"
+            f" on node {world.node}: {', '.join(namespaces)}. To reserve it for the game in"
+            f" {namespace}, run: {reservation_command(address, namespace)}",
         )
-    hosts = _hosts(world)
-    return [request for request in hosts if owner in ("", hosts[request].claim.namespace)] or (
-        Refusal(
-            Reason.RESERVED,
-            f"The gamepad is reserved for the namespace {owner}, where no claim takes guests."
-            " Change spec.reservedFor to play with it in another namespace.",
+    if len({request.uid for request in requests}) > 1:
+        claims = sorted({str(_hosts(world)[request].claim) for request in requests})
+        return Refusal(
+            Reason.SEVERAL_CLAIMS,
+            f"Several claims would take the gamepad, so none gets it: {', '.join(claims)}. End all"
+            " but one of their programs, or restart one so that it can claim the gamepad.",
         )
-    )
+    return None
+
+
+@derived
+def _namespaces_with_gamepads(world: World) -> Sequence[str]:
+    """Return the sorted namespaces whose claims have a gamepad of this node, or take guests."""
+    gamepads = {pad.address.dashes for pad in controllers(world) if is_gamepad(world, pad.address)}
+    claims = [host.claim for host in _hosts(world).values()]
+    claims += (claimed.claim for claimed in world.prepared if claimed.address.dashes in gamepads)
+    for claim in world.allocated or ():
+        if any(allocation.device in gamepads for allocation in claim.allocations):
+            claims.append(claim.ref)
+    return sorted({claim.namespace for claim in claims})
 
 
 def _accepting(
     world: World, controller: Controller, requests: list[Request], free_gamepads: int
 ) -> list[Request] | Refusal:
-    """Return the requests that accept a gamepad if they are all of one claim, or else a refusal."""
+    """Return the requests that accept a gamepad, or why there is none."""
     hosts = _hosts(world)
     if not world.policies.are_listed:
         # A class or a rule that is not listed yet may be what excludes a second claim.
@@ -196,20 +225,13 @@ def _accepting(
             "Together, the selectors of the claims that take guests are too costly for the operator"
             " to evaluate. Simplify them, or restart the program so that it can claim the gamepad.",
         )
-    claims = sorted({str(hosts[request].claim) for request in accepting})
-    if len({request.uid for request in accepting}) > 1:
-        return Refusal(
-            Reason.SEVERAL_CLAIMS,
-            f"Several claims would take the gamepad, so none gets it: {', '.join(claims)}. End all"
-            " but one of their programs, or restart one so that it can claim the gamepad.",
-        )
     return accepting or most_helpful([refusal for refusal in refusals.values() if refusal])
 
 
 def _loan(
     world: World, controller: Controller, requests: list[Request], node: int
 ) -> Loan | Refusal:
-    """Return a loan to the first of a claim's requests with a mirror that the gamepad can feed."""
+    """Return a loan to the first of these requests with a mirror that the gamepad can feed."""
     gamepad = snapshots_of(world, controller)[node]
     seats = seats_by_request(world)
     for request in requests:
@@ -230,7 +252,7 @@ def _loan(
     return Refusal(
         Reason.OTHER_MODEL,
         f"The gamepad's buttons cannot be translated to those of the gamepads in claim {claim}."
-        " Restart its program, so that it can claim the gamepad.",
+        f" {_BY_RESTART}",
     )
 
 

@@ -115,9 +115,14 @@ def reserved_message(world: World, address: Address, namespace: str) -> str:
     end = f" until {own.until}" if own and own.until else ""
     return (
         f"Device {address} is reserved for the namespace {reserved_for(world, address)}{end}. Claim"
-        f" another device, or hand this one over with: kubectl patch peripheral {address.dashes}"
-        f""" --type merge -p '{{"spec": {{"reservedFor": "{namespace}"}}}}'"""
+        f" another device, or hand this one over with: {reservation_command(address, namespace)}"
     )
+
+
+def reservation_command(address: Address, namespace: str) -> str:
+    """Return the command that reserves a device for a namespace."""
+    patch = f"""'{{"spec": {{"reservedFor": "{namespace}"}}}}'"""
+    return f"kubectl patch peripheral {address.dashes} --type merge -p {patch}"
 
 
 def why_withheld(world: World, address: Address) -> str:

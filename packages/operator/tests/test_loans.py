@@ -21,12 +21,14 @@ from bluetooth_operator.plan.usage.connecting import connections
 from bluetooth_operator.plan.usage.devices_delaying_restart import devices_in_use
 from bluetooth_operator.world import Preparation
 from bluezclient import Address
-from draplugin import Allocation, ClaimRef, Toleration
+from draplugin import Allocation, Claim, ClaimRef, OpaqueConfig, Toleration
 from uinputrelay import Axis, Observed, PeripheralState
 from uinputrelay import Lights as RelayLights
 
 from .conftest import NOW, PAD, PAD_NODE, RADIO, REMOTE_NODE, Build, mirror
 from .test_hidraw import TOUCHPAD
+from .test_player_groups import CHANGING
+from .wiring import controller_handler
 
 RED, BLUE, FRIEND = Address("A0:00:00:00:00:01"), Address("A0:00:00:00:00:02"), PAD
 GAME, SECOND_GAME = ClaimRef("games", "kart", "c1"), ClaimRef("games", "chess", "c2")
@@ -344,6 +346,21 @@ def test_the_relay_decides_whether_a_second_guest_can_replace_the_first(can_join
     world = household(states=PLAYING | {BLUE: second | {"can_join": can_join}})
     assert written(world, RED).status.player is None
     assert guest_condition(world, BLUE).reason == reason
+
+
+async def test_the_next_pod_keeps_the_order_of_a_guest_and_a_claimed_gamepad():
+    """RED has an empty battery. FRIEND is player 1 as a guest, and BLUE is player 2."""
+    world = household(prepared=(claimed(), claimed(BLUE, place=1)), states=PLAYING)
+    pads = world.bluez.devices.items()
+    on = {path: replace(pad, connected=pad.address != RED) for path, pad in pads}
+    world = replace(world, bluez=replace(world.bluez, devices=on))
+    handler = controller_handler(lambda: world)
+    await handler.unprepare(GAME)
+    world = replace(household(prepared=(), states={FRIEND: {}}), bluez=world.bluez)
+    given = tuple(Allocation("pad", names.DRIVER, "node-1", it.dashes) for it in (BLUE, FRIEND))
+    config = (OpaqueConfig("FromClaim", names.DRIVER, CHANGING),)
+    devices = await handler.prepare(Claim("games", "kart", "c9", given, config))
+    assert [device.device for device in devices] == [FRIEND.dashes, BLUE.dashes]
 
 
 def test_one_event_names_a_loan_and_no_later_change_of_the_guest_repeats_it():

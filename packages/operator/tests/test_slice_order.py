@@ -1,12 +1,52 @@
 """The order of a slice decides which controller a claim gets."""
 
 import asyncio
+from dataclasses import replace
 
 import pytest
 from bluetooth_operator import names
+from bluetooth_operator.kinds.conditions import rfc3339
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
+from bluetooth_operator.plan.claims.slice_order import preferred
+from bluezclient import Address
+
+from .conftest import NOW, PAD_NODE, REMOTE_NODE
 
 pytestmark = [pytest.mark.looptime(noop_cycles=0), pytest.mark.asyncio]
+
+
+# The devices in the order of their first pairing, each with the hours since its last connection
+# -> the order in which claims get them. All are off.
+WEEK = 7 * 24
+HOUSEHOLDS = {
+    "the family has played since a visit": ({"red": 1, "blue": 2, "ben": 24}, "red blue ben"),
+    "the visitor switched off last": ({"red": 3, "blue": 2, "ben": 1}, "red blue ben"),
+    "only one child has played since": ({"red": 1, "blue": 25, "ben": 24}, "red blue ben"),
+    "the same weeks later": ({"red": 1, "blue": 3 * WEEK + 1, "ben": 3 * WEEK}, "red blue ben"),
+    "only the remote was used since": (
+        {"red": 3 * WEEK + 2, "remote": 1, "blue": 3 * WEEK + 1, "ben": 3 * WEEK},
+        "remote red blue ben",
+    ),
+    "an old gamepad lies in a drawer": ({"old": WEEK + 2, "red": 1, "blue": 1}, "red blue old"),
+    "it was replaced this week": ({"old": WEEK, "red": 1}, "old red"),
+    "a new remote replaces the old one": ({"old-remote": 2, "remote": 1}, "remote old-remote"),
+}
+
+
+@pytest.mark.parametrize(("hours", "expected"), HOUSEHOLDS.values(), ids=HOUSEHOLDS)
+async def test_the_gamepads_of_the_family_come_before_an_absent_visitors(build, hours, expected):
+    devices = {Address(f"A0:00:00:00:00:0{9 - index}"): name for index, name in enumerate(hours)}
+    bonds, peripherals = [], []
+    for index, (address, name) in enumerate(devices.items()):
+        bond = build.stored(REMOTE_NODE if "remote" in name else PAD_NODE)
+        bonds.append(replace(bond, device=address, first_paired_at=f"202{index}-01-01T00:00:00Z"))
+        item = build.peripheral_object()
+        item["metadata"] |= {"name": address.dashes}
+        peripherals.append(
+            item | {"status": {"lastConnectedAt": rfc3339(NOW - 3600 * hours[name])}}
+        )
+    world = build.world(cluster=build.cluster(bonds=bonds, peripherals=peripherals))
+    assert [devices[found.address] for found in preferred(world)] == expected.split()
 
 
 @pytest.fixture
@@ -39,17 +79,19 @@ async def writes_for(s, change):
     return [key[0] for key, *_ in s.server.log[before:] if key[0] != "Lease"]
 
 
-async def test_connected_pads_come_first_and_then_the_last_used_without_further_writes(home):
+async def test_connected_pads_come_first_without_further_writes(home):
     s = await home()
-    steps = [("sleep", 0, [1, 2, 0]), ("sleep", 1, [2, 1, 0]), ("sleep", 2, [2, 1, 0])]
-    for verb, number, expected in (*steps, ("wake", 0, [0, 2, 1]), ("sleep", 0, [0, 2, 1])):
+    steps = [("sleep", 0, [1, 2, 0]), ("sleep", 1, [2, 0, 1]), ("sleep", 2, [0, 1, 2])]
+    for verb, number, expected in (*steps, ("wake", 1, [1, 0, 2]), ("sleep", 1, [0, 1, 2])):
         act, pad = getattr(s.fleet, verb), s.fleet.pads[number]
         written = await writes_for(s, lambda act=act, pad=pad: act(pad))
         assert (order(s), sorted(written)) == (expected, ["Peripheral", "ResourceSlice"])
 
 
-async def test_the_order_outlasts_a_reboot_and_the_pad_that_was_on_then_is_first(home):
+async def test_the_order_outlasts_a_reboot_and_the_remote_that_was_on_then_is_first(home):
     s = await home()
+    for pad in s.fleet.pads:  # among gamepads of one week, the first pairing would decide
+        s.server.update(PERIPHERALS, pad.address.dashes, spec={"inputKind": "remote"})
     for number in (0, 2):
         await writes_for(s, lambda number=number: s.fleet.sleep(s.fleet.pads[number]))
     await s.home.kill()

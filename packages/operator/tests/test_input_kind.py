@@ -122,6 +122,20 @@ def test_the_kind_is_absent_until_the_device_has_connected(build):
     assert "inputKind" not in devices(world_with(build, [], SAYS_GAMEPAD))[0].attributes
 
 
+@pytest.mark.parametrize("is_known", [False, True])
+def test_the_peripheral_shows_no_new_kind_while_an_input_node_is_still_missing(build, is_known):
+    before = status_of(world_with(build, [PAD] if is_known else [], SAYS_GAMEPAD))
+    world = world_with(build, [node(VOLUME)], SAYS_GAMEPAD)
+    waiting = replace(world.relay.peripherals[0], waits_for_udev=True)
+    relay = replace(world.relay, peripherals=(waiting,))
+    outdated = build.with_status(world.cluster, replace(before, connected=False))
+    world = replace(world, relay=relay, cluster=outdated)
+    status = status_of(world)
+    assert (status.input_kind, status.inputs) == (
+        ("gamepad", ("joystick",)) if is_known else ("", ())
+    )
+
+
 def test_an_alias_cannot_hand_a_keyboard_to_a_game(build):
     world = world_with(build, [KEYS, PAD], SAYS_KEYBOARD, {"alias": "Gamepad"}, alias="Gamepad")
     assert devices(world)[0].attributes["inputKind"] == "keyboard"

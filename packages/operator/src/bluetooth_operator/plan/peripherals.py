@@ -199,6 +199,8 @@ def _base_status(world: World, peripheral: Peripheral, controller: Controller) -
     claims = tuple(sorted(str(claimed.claim) for claimed in prepared))
     paired_at, request = _pairing(world, controller, known)
     released = released_at(world, controller.address)
+    # udev handles input nodes in any order. A gamepad's motion sensors alone have the kind "other".
+    is_partial = world.relay_state(controller.address).waits_for_udev
     return PeripheralStatus(
         address=controller.address.colons,
         device_name=(device.name if device else None) or known.device_name,
@@ -208,8 +210,8 @@ def _base_status(world: World, peripheral: Peripheral, controller: Controller) -
         bonded=bool(controller.bonded),
         battery=battery(world, controller),
         last_battery=last_battery(world, controller),
-        inputs=classes_of(world, controller),
-        input_kind=input_kind_of(world, controller.address),
+        inputs=known.inputs if is_partial else classes_of(world, controller),
+        input_kind=known.input_kind if is_partial else input_kind_of(world, controller.address),
         types_letters=types_letters(world, controller) or None,
         claims=claims,
         pods=_pods(world, peripheral, claims),

@@ -1,6 +1,7 @@
 """What the commands say about guests, and that they offer a restart only if a pad cannot join."""
 
 import re
+from contextlib import suppress
 
 import pytest
 from kubectl_bluetooth.cluster import read_cluster
@@ -11,6 +12,9 @@ from kubectl_bluetooth.commands.pair import next_step
 from kubectl_bluetooth.commands.player import set_player
 from kubectl_bluetooth.commands.test.command import obstacle
 from kubectl_bluetooth.commands.unpair.command import unpair
+from kubectl_bluetooth.commands.use import giving
+from kubectl_bluetooth.commands.use.goal import Goal
+from kubectl_bluetooth.commands.use.options import Options
 from kubectl_bluetooth.model.diagnosis.checks import diagnose
 from kubectl_bluetooth.model.forecast.guests import lost_guests
 from kubectl_bluetooth.model.forecast.turn import to_play
@@ -147,9 +151,10 @@ LOSSES = {
     "it asks for a remote": ("red blue tv", stopped("kiosk"), None),
     "it takes guests too": ("red green blue", stopped("1", can_exchange=True), "blue .* can no longer be a guest"),
     "it takes no guests": ("red green blue", stopped("1"), None),
-    "it is of another namespace": ("red blue tv", stopped("kiosk", namespace="media"), "can no longer"),
-    "the guest is reserved": ("red blue:@games tv", stopped("kiosk", namespace="media"), None),
-    "it runs in another room": ("red blue tv:attic", stopped("kiosk", namespace="media"), None),
+    "another namespace gets a remote": ("red blue tv", stopped("kiosk", namespace="media"), None),
+    "another namespace gets a gamepad": ("red blue green", stopped("green", namespace="media"), "can no longer"),
+    "the guest is reserved": ("red blue:@games green", stopped("green", namespace="media"), None),
+    "it runs in another room": ("red blue green:attic", stopped("green", namespace="media"), None),
     "the game stops for it": ("red blue", stopped("red blue"), None),
 }  # fmt: skip
 
@@ -165,6 +170,83 @@ def test_the_plan_says_when_a_running_game_loses_its_guest(pads, kodi, pattern):
 def test_a_game_that_is_set_up_again_loses_no_guest_to_itself():
     cluster = replacement().snapshot()
     assert not [*lost_guests(cluster, GAME, cluster.controllers, template_with(players=2))]
+
+
+@pytest.fixture
+def use(monkeypatch, capsys):
+    """Run `use` with a workload's present template. Return its output and whether it has acted."""
+    done = []
+    monkeypatch.setattr(giving, "_patch", lambda *_: {"spec": {"template": {}}})
+    monkeypatch.setattr(giving, "creations", lambda *_: [])
+    monkeypatch.setattr(giving, "workload_changes", lambda *_, **__: [])
+    monkeypatch.setattr(giving.lost_tolerations, "renewal", lambda *_: [])
+    monkeypatch.setattr(giving.page_rights, "steps_to_grant", lambda *_: [])
+    monkeypatch.setattr(giving.steps, "run", done.append)
+
+    def use(made, name, person, **options):
+        cluster = made.snapshot()
+        program = forecast_of(cluster, name).program
+        (container,) = program.item.template.spec.containers
+        goal = Goal(program.item, program.templates[0], container, False, (), {}, ())
+        with suppress(Problem):
+            given = Options(name, timeout=0, **options)
+            giving.give(RecordedKubectl({}), person, cluster, program, goal, given)
+        return "".join(capsys.readouterr()), bool(done)
+
+    return use
+
+
+@pytest.mark.parametrize(
+    ("wish", "answers", "options", "asks", "acts"),
+    [
+        ("green", "n", {}, True, False),
+        ("green", "y", {}, True, True),
+        ("green", "", {"force": True}, False, True),
+        ("green", "", {"dry_run": True}, False, False),
+        ("green", None, {}, False, True),
+        ("kiosk", "", {}, False, True),
+    ],
+)
+def test_use_asks_before_it_ends_a_loan(use, wish, answers, options, asks, acts):
+    made = home("red blue green tv", "Playing", player=2, kodi=App(wish, namespace="media"))
+    person = Person(answers)
+    _, has_acted = use(made, "kodi", person, **options)
+    question = f"This takes blue ({BLUE}) out of games/game. Go on? [y/N]"
+    assert (person.questions, has_acted) == ([question] if asks else [], acts)
+
+
+def with_guests(made):
+    for claim in made.claims.values():
+        claim["metadata"] = claim["metadata"] | {"annotations": {GUESTS: "pad"}}
+    return made
+
+
+def without_lending(made):
+    operator = {"name": "operator", "command": ["bluetooth-operator", "--guests=false"]}
+    metadata = {"name": "operator", "namespace": "bluetooth-system"}
+    made.others.append({"kind": "Pod", "metadata": metadata, "spec": {"containers": [operator]}})
+    return made
+
+
+ONE = stopped("1", can_exchange=True)
+PROMISE = "can take the place of one that is off"
+# The household in which the game is set up -> what `use` says about guests.
+PROMISES = {
+    "Kodi has a remote": (Objects("red tv", game=ONE, kodi=App("kiosk", "tv", namespace="media")), PROMISE),
+    "Kodi has a gamepad": (Objects("red green", game=ONE, kodi=App("green", "green", namespace="media")), "only if it is reserved for the namespace games"),
+    "Kodi is in another room": (Objects("red green:attic:off", game=ONE, kodi=App("green", "green", namespace="media")), PROMISE),
+    "Kodi has to stop for the game": (Objects("red", game=ONE, kodi=App("red", "red", namespace="media")), PROMISE),
+    "Kodi is in its namespace": (Objects("red green", game=ONE, kodi=App("green", "green")), PROMISE),
+    "a second game takes guests": (with_guests(Objects("red green", game=ONE, kodi=App("1", "green"))), "joins neither"),
+    "guests are switched off": (without_lending(Objects("red", game=ONE)), "has switched guests off"),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("made", "words"), PROMISES.values(), ids=PROMISES)
+def test_use_promises_guests_only_if_they_can_join_on_this_node(use, made, words):
+    said, _ = use(made, "game", Person(), dry_run=True)
+    assert words in said
+    assert (PROMISE in said) is (words == PROMISE)
 
 
 @pytest.fixture

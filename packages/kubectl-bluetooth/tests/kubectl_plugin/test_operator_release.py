@@ -63,7 +63,7 @@ def test_use_says_it_below_its_plan():
     goal = Goal(program.item, program.templates[0], container, False, (), {}, ())
     pod = operator("bluetooth-operator:0.4.0")
     cluster = replace(cluster, pods={"bluetooth-system/operator": pod})
-    assert too_old([pod]) in remarks.notes(cluster, program, goal)
+    assert too_old([pod]) in remarks.notes(cluster, program, goal, ())
 
 
 def test_doctor_reports_a_policy_of_the_page_that_lacks_its_limits():

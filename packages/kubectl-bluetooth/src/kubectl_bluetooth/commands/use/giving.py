@@ -10,7 +10,7 @@ from ...model.claims.selection import Selection
 from ...model.diagnosis.mount_collisions import Collision
 from ...model.forecast.forecast import Forecast
 from ...model.forecast.guests import lost_guests
-from ...model.forecast.turn import Move, Stop
+from ...model.forecast.turn import Move, stopped_by
 from ...model.kinds.pods import Pod
 from ...model.programs import Program
 from ...model.snapshot import Snapshot
@@ -18,6 +18,7 @@ from ...problem import OK, UNFINISHED, Problem
 from ...terminal import Terminal, steps
 from . import (
     environment,
+    guest_option,
     lost_tolerations,
     mount_removal,
     node_choice,
@@ -43,9 +44,10 @@ def give(
 ) -> int:
     """Print the changes that give a workload its controllers, make them, and wait for the new pod.
 
-    With --dry-run, the changes are only printed. The user must agree before a mount is removed, and
-    before the node loses a keyboard. Raises Problem if the controllers are not available (unless
-    --force is given), or if the new pod does not start with them. Returns the exit status.
+    With --dry-run, the changes are only printed. The user must agree before a mount is removed,
+    before the node loses a keyboard, and before a game loses a guest. Raises Problem if the
+    controllers are not available (unless --force is given), or if the new pod does not start with
+    them. Returns the exit status.
     """
     item = goal.item
     workload = program.workload
@@ -85,7 +87,7 @@ def give(
     ]
     gets = found.alone.controllers if restarts and program.replicas else ()
     notes = [
-        *remarks.notes(now, program, goal),
+        *remarks.notes(now, program, goal, found.best.controllers),
         *map(str, lost_guests(now, workload, gets, goal.template)),
         *about_nodes,
         *remarks.notes_on_mounts(goal, removed),
@@ -99,10 +101,14 @@ def give(
     if options.dry_run:
         terminal.say(steps.DRY_RUN)
     else:
+        stopped = stopped_by(before)
+        is_stopped = workload in stopped
+        if not (is_stopped or options.force):
+            lost = lost_guests(now, workload, gets, goal.template, stopped)
+            guest_option.confirm_loss(terminal, list(lost))
         _confirm_removal(terminal, paths, options)
         node_keyboards.confirm(kubectl, terminal, goal.of_node)
         turns.run(kubectl, terminal, now, before)
-        is_stopped = any(isinstance(move, Stop) and move.workload == workload for move in before)
         steps.run([*own_steps, *([] if is_stopped else to_reserve), *last_steps])
         old_pods = program.pods if restarts else ()
         if is_stopped or not program.replicas:

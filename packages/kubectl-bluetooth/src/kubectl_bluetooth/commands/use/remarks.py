@@ -10,10 +10,11 @@ from ...model.claims.selection import Selection
 from ...model.diagnosis import input_reader, mount_collisions, privilege
 from ...model.diagnosis.mount_collisions import Collision
 from ...model.finding import Finding
+from ...model.forecast.guests import obstacle_to_guests
 from ...model.managers import manager_of
 from ...model.operator_release import too_old
 from ...model.programs import Program, our_claims
-from ...model.snapshot import Snapshot
+from ...model.snapshot import Controller, Snapshot
 from ...model.variables import SDL
 from ...model.workloads import OWN_CLAIM
 from . import environment, fixed_paths, guest_option, hidraw_option, mount_removal, player_order
@@ -27,11 +28,12 @@ _ABOUT_MANAGER = {
 }
 
 
-def notes(now: Snapshot, program: Program, goal: Goal) -> Iterator[str]:
+def notes(now: Snapshot, program: Program, goal: Goal, gets: Sequence[Controller]) -> Iterator[str]:
     """Yield the remarks that `kubectl bluetooth use` prints below its list of planned changes.
 
     For example, they say which controllers the workload loses, which container gets the
-    controllers, and that a GitOps tool can undo the change.
+    controllers, and that a GitOps tool can undo the change. `gets` are the controllers with which
+    the workload would start.
     """
     item = goal.item
     chosen = goal.container.name
@@ -43,7 +45,7 @@ def notes(now: Snapshot, program: Program, goal: Goal) -> Iterator[str]:
     yield from fixed_paths.notes(before, goal.template, loses_mount=loses_mount)
     yield from hidraw_option.notes(now, goal.template)
     yield from player_order.notes(now, goal.template)
-    yield from guest_option.notes(before, goal.template)
+    yield from guest_option.notes(before, goal.template, obstacle_to_guests(now, program, gets))
     containers = item.template.spec.running_containers
     if others := ", ".join(container.name for container in containers if container.name != chosen):
         yield f"The container {chosen} gets the controllers. --container chooses another: {others}."

@@ -13,7 +13,7 @@ from ..claims.selection import Selection
 from ..kinds.claims import GUESTS, Devices, Template
 from ..objects import Peripheral
 from ..participation import Part, Role, part_of
-from ..programs import Program, our_claims, program_of
+from ..programs import Program, allocated_to, our_claims, program_of
 from ..snapshot import Controller, Snapshot, once_per_snapshot
 from ..workloads import Workload
 from .matching import can_get
@@ -123,12 +123,12 @@ def lost_guests(
     guest that is off and has no player is left out, because nobody misses it.
 
     The operator lends no gamepad that two claims would take as a guest. While claims of several
-    namespaces run on a node, it lends only the gamepads that are reserved for a namespace.
+    namespaces have gamepads of a node, it lends only the gamepads that are reserved for a namespace.
     """
     parts = parts_of_free(cluster)
     ending = (program_of(cluster, other) for other in (workload, *stopped))
     spared = {guest.name for program in ending for guest in guests_of(cluster, program)}
-    nodes = {controller.node for controller in gets}
+    nodes = {found.node for found in gets if cluster.paired(found.name).is_gamepad}
     for guest in cluster.controllers:
         part = parts.get(guest.name, Part())
         if not part.is_guest or guest.name in spared or guest.node not in nodes:
@@ -142,6 +142,41 @@ def lost_guests(
             is_contested = not guest.reserved_for
         if is_taken or is_contested:
             yield LostGuest(guest, part.programs, is_taken)
+
+
+def obstacle_to_guests(cluster: Snapshot, program: Program, gets: Sequence[Controller]) -> str:
+    """Return a sentence on what keeps guests from a workload that starts with `gets`, or "".
+
+    These are the rules of `lost_guests`, seen from the workload that starts.
+    """
+    if _has_guests_switched_off(cluster):
+        return "No gamepad can join the running game, because an administrator has switched guests off."
+    namespace = program.workload.namespace
+    nodes = {controller.node for controller in gets}
+    ending = {controller.claim for controller in (*gets, *allocated_to(cluster, program))}
+    for other in cluster.controllers:
+        known = cluster.paired(other.name)
+        if other.claim in ("", *ending) or other.node not in nodes or not known.is_gamepad:
+            continue
+        holder = ", ".join(known.users) or f"the claim {other.claim}"
+        if other.claim.partition("/")[0] != namespace:
+            return (
+                f"While {holder} has a gamepad on node {other.node}, a free gamepad can join the"
+                f" running game only if it is reserved for the namespace {namespace}. pair and"
+                " doctor print the command for that."
+            )
+        if other.claim in cluster.claims and GUESTS in cluster.claims[other.claim].annotations:
+            return f"While {holder} runs too, a free gamepad that suits both games joins neither."
+    return ""
+
+
+def _has_guests_switched_off(cluster: Snapshot) -> bool:
+    """Return whether a pod of the operator or a Peripheral shows that no gamepad is lent."""
+    containers = (container for pod in cluster.pods.values() for container in pod.spec.containers)
+    return any(
+        container.name == "operator" and "--guests=false" in container.command
+        for container in containers
+    ) or any(known.guest.reason == "Disabled" for known in cluster.peripherals.values())
 
 
 def _would_take(cluster: Snapshot, template: Template, gamepad: Controller) -> bool:

@@ -1,6 +1,7 @@
 """What the commands say about guests, and that they offer a restart only if a pad cannot join."""
 
 import re
+import shlex
 from contextlib import suppress
 
 import pytest
@@ -15,7 +16,9 @@ from kubectl_bluetooth.commands.unpair.command import unpair
 from kubectl_bluetooth.commands.use import giving
 from kubectl_bluetooth.commands.use.goal import Goal
 from kubectl_bluetooth.commands.use.options import Options
-from kubectl_bluetooth.model.diagnosis.checks import diagnose
+from kubectl_bluetooth.model.claims.selection_change import FIXED_PLAYER
+from kubectl_bluetooth.model.diagnosis.checks import ENDS_PROGRAM, diagnose, with_loss
+from kubectl_bluetooth.model.finding import Finding
 from kubectl_bluetooth.model.forecast.guests import lost_guests
 from kubectl_bluetooth.model.forecast.turn import to_play
 from kubectl_bluetooth.model.kinds.claims import GUESTS, KEEP_ROOM
@@ -27,6 +30,7 @@ from .household import (
     GAME,
     NAMES,
     App,
+    Home,
     Objects,
     Person,
     as_the_page_sees,
@@ -39,7 +43,7 @@ from .test_player import BLUE, Operator
 
 POD = "games/game-5d9f7c8b64-x7k2p"
 WHY = "The administrator has switched lending off."
-STATUS = {"Pending": "Unknown", "Disabled": "False"}
+STATUS = {"Pending": "Unknown", "Disabled": "False", "SeveralNamespaces": "False"}
 
 
 def home(pads, reason, *, wish="4", player=None, replaces_red=False, **apps):
@@ -90,7 +94,7 @@ def test_list_and_doctor_say_how_a_pad_takes_part(made, word, cell, pattern):
     known = known_of(made, word)
     (row,) = listing.rows([known])
     (finding,) = devices.findings([known], None)
-    assert (row.used_by, finding.status) == (cell, "ok")
+    assert (row.used_by, finding.status) == (cell, "warning" if "waits" in cell else "ok")
     assert re.search(pattern, finding.text), finding.text
     assert not (finding.command and ("guest" in cell or "not known" in finding.text))
 
@@ -130,7 +134,7 @@ def test_player_1_counts_as_off_only_if_the_pad_that_has_that_number_is_off():
     assert listing.problems(replacement().snapshot().peripherals.values()) == []
     pads = home("blue red:off", "Playing", player=2).snapshot().peripherals.values()
     assert [found.command for found in listing.problems(pads)] == [
-        f"kubectl bluetooth player {BLUE} 1"
+        "kubectl bluetooth player blue 1"
     ]
 
 
@@ -178,7 +182,8 @@ def use(monkeypatch, capsys):
     done = []
     monkeypatch.setattr(giving, "_patch", lambda *_: {"spec": {"template": {}}})
     monkeypatch.setattr(giving, "creations", lambda *_: [])
-    monkeypatch.setattr(giving, "workload_changes", lambda *_, **__: [])
+    monkeypatch.setattr(giving, "workload_changes", lambda *_, **__: [("Change it", None)])
+    monkeypatch.setattr(giving.screen_choice, "choose", lambda *_: {})
     monkeypatch.setattr(giving.lost_tolerations, "renewal", lambda *_: [])
     monkeypatch.setattr(giving.page_rights, "steps_to_grant", lambda *_: [])
     monkeypatch.setattr(giving.steps, "run", done.append)
@@ -190,7 +195,7 @@ def use(monkeypatch, capsys):
         goal = Goal(program.item, program.templates[0], container, False, (), {}, ())
         with suppress(Problem):
             given = Options(name, timeout=0, **options)
-            giving.give(RecordedKubectl({}), person, cluster, program, goal, given)
+            giving.give(Home(""), person, cluster, program, goal, given)
         return "".join(capsys.readouterr()), bool(done)
 
     return use
@@ -305,6 +310,104 @@ def test_pair_does_not_wait_forever(pair, reason, restarts):
     assert waited
     assert ("rollout restart" in said, "not known yet" in said) == (restarts, not restarts)
     assert "--keep-room" not in said
+
+
+RESERVE = """kubectl patch peripheral a --type merge -p '{"spec": {"reservedFor": "games"}}'"""
+
+
+def refused_with_command(pads):
+    made = home(pads, "SeveralNamespaces")
+    guest = made.peripherals[NAMES["blue"]]["status"]["conditions"][-1]
+    guest["message"] = f"Node den.home is shared. To reserve it for games, run: {RESERVE}"
+    return made
+
+
+def test_pair_and_doctor_print_the_command_of_a_refusal_on_its_own_line(pair):
+    made = refused_with_command("red blue")
+    said, _ = pair(made)
+    assert f"is shared.\nTo reserve it for games, run:\n    {RESERVE}\n" in said
+    (finding,) = devices.findings([known_of(made)], None)
+    assert (finding.status, finding.command) == ("warning", RESERVE)
+    assert finding.text.endswith("is shared. To reserve it for games, run:")
+
+
+def test_doctor_does_not_repeat_a_refusal_for_a_gamepad_that_is_off():
+    (finding,) = devices.findings([known_of(refused_with_command("red blue:off"))], None)
+    assert (finding.status, finding.command) == ("ok", "")
+    assert finding.text.endswith("no program has it.")
+
+
+def without_kind(*, in_status):
+    """The slice has only blue's motion sensors. The Peripheral can be further, or know nothing."""
+    made = Objects("red blue", game=App("4", "red"))
+    made.slices["den"]["spec"]["devices"][1]["attributes"]["inputKind"] = {"value": "other"}
+    if not in_status:
+        made.peripherals[NAMES["blue"]]["status"] |= {"inputs": [], "inputKind": ""}
+    return made
+
+
+@pytest.mark.parametrize("in_status", [False, True])
+def test_pair_advises_nothing_while_it_does_not_know_the_device(pair, in_status):
+    said, _ = pair(without_kind(in_status=in_status))
+    assert said.startswith("It is not known yet what kind of device this is.")
+    assert said.count("\n") == 1
+
+
+def test_pair_waits_until_the_slice_has_the_kind(pair):
+    said, _ = pair(without_kind(in_status=True), Objects("red blue", game=App("4", "red")))
+    assert "what is not saved is lost:\n    kubectl rollout restart" in said
+
+
+def test_a_script_gets_no_use_command_for_a_device_of_unknown_kind():
+    for_deployment, _ = next_step.commands_for(known_of(without_kind(in_status=False)), "")
+    assert "bluetooth use" not in " ".join(for_deployment)
+
+
+def test_an_advice_that_names_a_gamepad_says_what_that_costs(pair):
+    said, _ = pair(Objects("red blue", game=App("red", "red")))
+    command = "kubectl bluetooth use deployment/game -n games red blue"
+    assert f"what is not saved is lost:\n{command}\n{FIXED_PLAYER}\n" in said
+
+
+# The workload, and the command of a finding about it -> whether that ends a running program.
+ENDINGS = [
+    (App("1", "red"), GAME.restart, True),
+    (App("1", "red"), f"{GAME.use} --players 2", True),
+    (App("1", "red"), GAME.patch_command({"spec": {}}), True),
+    (App("1", "red"), f"{GAME.use} --players 2 -o yaml", False),
+    (App("1", "red"), "kubectl bluetooth list", False),
+    (App("1"), f"{GAME.use} --players 2", False),
+    (App("1"), GAME.switch, True),
+    (App("1"), "kubectl scale deployment/kodi -n games --replicas=0", True),
+]
+
+
+@pytest.mark.parametrize(("game", "command", "ends"), ENDINGS)
+def test_an_advice_that_ends_a_program_says_so(game, command, ends):
+    program = program_of(Objects("red", game=game).snapshot(), GAME)
+    finding = with_loss(program, Finding("problem", "This helps:", command))
+    assert finding.text == (f"This helps. {ENDS_PROGRAM}" if ends else "This helps:")
+
+
+@pytest.mark.parametrize(
+    ("name", "other", "word"),
+    [
+        ("Blue", "Red", "Blue"),
+        ("Ben's pad", "Red", "Ben's pad"),
+        ("Pad", "Pad 2", "Pad"),
+        ("Blue", "blue", BLUE),
+        ("", "Red", BLUE),
+        ("--force", "Red", BLUE),
+        ("Pad (A0:00:00:00:00:00)", "Red", BLUE),
+    ],
+)
+def test_a_command_names_a_device_by_its_name_if_that_finds_only_this_device(name, other, word):
+    made = Objects("red blue")
+    made.peripherals[NAMES["red"]]["spec"]["alias"] = other
+    made.peripherals[NAMES["blue"]]["spec"] |= {"alias": name, "trusted": False}
+    cluster = made.snapshot()
+    command = cluster.fault_of(cluster.controller(NAMES["blue"])).command
+    assert shlex.split(command) == ["kubectl", "bluetooth", "unblock", word]
 
 
 def test_a_guest_takes_another_player_or_a_vacant_one(terminal, capsys):

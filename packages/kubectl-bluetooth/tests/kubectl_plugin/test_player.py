@@ -89,7 +89,7 @@ def test_a_request_without_an_answer_is_withdrawn(terminal, monkeypatch, number)
     assert kubectl.written == [f"={number}", "-"]
 
 
-NAMED = f"use deployment/game.* {BLUE} {RED}( -n games)?$"
+NAMED = "use deployment/game.* blue red( -n games)?$"
 REFUSALS = {
     "off": (game("red blue:off"), 1, "is off. Switch it on"),
     "not claimed": (Objects("red blue"), 1, "No program has blue"),
@@ -144,7 +144,7 @@ def test_the_shell_completes_the_command():
 def test_list_and_doctor_say_what_helps_if_player_1_is_off(pads, is_advised):
     cluster = game(pads).snapshot()
     known = [cluster.paired(name) for name in cluster.peripherals]
-    expected = [("warning", f"kubectl bluetooth player {BLUE} 1")] if is_advised else []
+    expected = [("warning", "kubectl bluetooth player blue 1")] if is_advised else []
     for findings in (listing.problems(known), devices.findings(known, None)):
         assert [(it.status, it.command) for it in findings if it.status != "ok"] == expected
 

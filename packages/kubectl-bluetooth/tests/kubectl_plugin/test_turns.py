@@ -107,7 +107,7 @@ SWITCHES = {
     "a script with --yes": (home("red blue", **FILM), None, YES, "stop kodi, start game 1", 0, ""),
     "a dry run": (home("red blue", **FILM), None, {"dry_run": True}, "", 0, "3. Start"),
     "nothing has to stop": (home("red", game=stopped()), None, {}, "start game 1", 0, ""),
-    "player 1 is off, and can be exchanged": (home("blue red:off", game=App("2", "red blue", can_exchange=True)), None, {}, "", 0, r"\A(?!.*Nothing has).*Player 1 .* is red.*player A0:00:00:00:00:01 1"),
+    "player 1 is off, and can be exchanged": (home("blue red:off", game=App("2", "red blue", can_exchange=True)), None, {}, "", 0, r"\A(?!.*Nothing has).*Player 1 .* is red.*player blue 1"),
     "it plays already": (home("red", game=App(has="red")), None, {}, "", 0, "Nothing has to be changed"),
     "a waiting program stops first": (home("red blue", **FILM, doom=App()), None, YES, "stop doom, stop kodi, start game 1", 0, "doom, which waits"),
     "a revived program stops, and the game goes on": (home("red", game=App(has="red"), kodi=App()), "y", {}, "stop kodi", 0, ""),

@@ -57,7 +57,7 @@ def set_player(kubectl: Kubectl, terminal: Terminal, device: str, number: int) -
 
 
 def _peripherals(kubectl: Kubectl) -> list[Peripheral]:
-    return [Peripheral.parse(item) for item in kubectl.items(PERIPHERALS)]
+    return Peripheral.parse_all(kubectl.items(PERIPHERALS))
 
 
 def _named(peripherals: Sequence[Peripheral], name: str) -> Peripheral:

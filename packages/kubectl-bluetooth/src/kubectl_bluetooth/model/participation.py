@@ -10,10 +10,12 @@ the answer is the same for each user who may read Peripherals.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import Enum, auto
 
+from .finding import Finding
 from .objects import Peripheral
 from .workloads import workload_of
 
@@ -32,6 +34,8 @@ class Role(Enum):
 
 
 _GUESTS = {"Playing": Role.PLAYING, "Ready": Role.READY, "Waiting": Role.WAITING}
+# The operator ends a refusal with such a sentence if a command helps.
+_WITH_COMMAND = re.compile(r"(.*\.) (To [^.]*, run:) (kubectl .*)")
 
 
 @dataclass(frozen=True)
@@ -48,6 +52,8 @@ class Part:
     message: str = ""
     # Whether a press of a button gives it a player. That is false while it has a fault.
     joins_by_press: bool = False
+    # The operator's advice for a gamepad that cannot join, if a command helps.
+    remedy: Finding | None = None
 
     @property
     def is_guest(self) -> bool:
@@ -69,6 +75,11 @@ class Part:
             "press a button" if self.joins_by_press else "",
         )
         return ", ".join(filter(None, words))
+
+    def lines(self) -> list[str]:
+        """Return `sentence` and `remedy` as lines for a terminal."""
+        remedy = (self.remedy.text, f"    {self.remedy.command}") if self.remedy else ()
+        return list(filter(None, (self.sentence(), *remedy)))
 
     def sentence(self, names: Sequence[str] = ()) -> str:
         """Return what a user should know about a guest, or about a gamepad that lacks a player.
@@ -119,4 +130,16 @@ def part_of(known: Peripheral) -> Part:
     if not known.guest.status:
         return Part(Role.FREE)
     role = Role.REFUSED if known.guest.status == "False" else Role.PENDING
+    if found := _WITH_COMMAND.fullmatch(known.guest.message):
+        return Part(role, message=found[1], remedy=Finding("warning", found[2], found[3]))
     return Part(role, message=known.guest.message)
+
+
+def hindrance(known: Peripheral) -> Finding | None:
+    """Return a warning if a gamepad is on, but waits for a player or for a command of the user."""
+    part = part_of(known)
+    if known.connected.status != "True":
+        return None
+    if part.remedy is not None:
+        return replace(part.remedy, text=f"{known}: {part.message} {part.remedy.text}")
+    return Finding("warning", f"{known}: {part.sentence()}") if part.role is Role.WAITING else None

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
@@ -26,7 +27,8 @@ class Vacancy(NamedTuple):
             f"Player 1 of {game} is {self.first}, which is off. To make"
             f" {candidate} player 1, switch it off and on and press a button, or run:"
         )
-        return Finding("warning", text, f"kubectl bluetooth player {candidate.address} 1")
+        command = f"kubectl bluetooth player {shlex.quote(candidate.argument)} 1"
+        return Finding("warning", text, command)
 
 
 def in_game_of(known: Peripheral, peripherals: Iterable[Peripheral]) -> list[Peripheral]:

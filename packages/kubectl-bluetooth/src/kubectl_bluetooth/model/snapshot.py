@@ -71,6 +71,8 @@ class Controller:
     taints: Sequence[Taint]
     # The ResourceClaim to which the device is allocated, as namespace/name. Empty if it is free.
     claim: str
+    # The text that names the device in a command, as `Peripheral.argument`.
+    argument: str
     # Whether a DeviceTaintRule has a selector that may match it, but that cannot be evaluated.
     may_have_more_taints: bool = False
 
@@ -161,7 +163,7 @@ class Snapshot:
         workloads = (
             WorkloadObject.parse(item) for kind in _WORKLOAD_KINDS for item in by_kind[kind]
         )
-        peripherals = map(Peripheral.parse, by_kind["Peripheral"])
+        peripherals = Peripheral.parse_all(by_kind["Peripheral"])
         return cls(
             pods=by_key("Pod", Pod.parse),
             workloads={item.workload: item for item in workloads},
@@ -204,6 +206,7 @@ class Snapshot:
                 device.attributes,
                 self._taints_of(listed.pool, device),
                 holders.get(device.name, ""),
+                self.paired(device.name).argument,
                 bool(self._rules_with(Verdict.UNKNOWN, listed.pool, device)),
             )
             for listed in self.slices

@@ -6,6 +6,8 @@ The web page has words of its own, but shows a problem for the same devices: tho
 
 from __future__ import annotations
 
+import shlex
+
 from .finding import Finding, Status
 from .objects import Peripheral
 from .ownership import kept_by_node
@@ -35,7 +37,7 @@ def verdict(known: Peripheral) -> Finding | None:
 def fault(known: Peripheral, label: str) -> Finding | None:
     """Return a problem if a Peripheral keeps its device from pods. `label` names the device."""
     if known.is_blocked:
-        unblock = f"kubectl bluetooth unblock {known.address}"
+        unblock = f"kubectl bluetooth unblock {shlex.quote(known.argument)}"
         return Finding("problem", f"{label} is blocked.", unblock)
     if known.belongs_to_node:
         return kept_by_node(known)

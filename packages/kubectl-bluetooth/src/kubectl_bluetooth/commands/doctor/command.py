@@ -112,7 +112,7 @@ def _relays(found: Lists, pods: list[Pod] | None) -> tuple[set[str], list[Findin
 def _peripherals(found: Lists) -> list[Peripheral]:
     """Return the paired devices. The check of their conditions reports a failed list."""
     try:
-        return [Peripheral.parse(item) for item in found.items(read_cluster.PERIPHERAL)]
+        return Peripheral.parse_all(found.items(read_cluster.PERIPHERAL))
     except KubectlError:
         return []
 

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Collection, Iterator, Sequence
 
-from ...model.diagnosis.checks import about
+from ...model.diagnosis.checks import about, with_loss
 from ...model.diagnosis.mount_collisions import reads_input_of_node
 from ...model.finding import Finding
 from ...model.objects import Peripheral
-from ...model.participation import Role, part_of
+from ...model.participation import Role, hindrance, part_of
 from ...model.players import vacancies
 from ...model.programs import our_claims, programs
 from ...model.snapshot import Snapshot
@@ -26,6 +27,7 @@ def findings(peripherals: Sequence[Peripheral], served: Collection[str] | None) 
     return [
         verdict(known)
         or vacant.get(known.name)
+        or hindrance(known)
         or Finding("ok", _description(known), _command(known))
         for known in peripherals
         if known.ready.status == "True" and (served is None or known.node in served)
@@ -50,7 +52,9 @@ def _state_and_users(known: Peripheral) -> str:
         owner = f"{', '.join(known.users)} has it{player}"
     else:
         owner = "only the node has it" if known.is_shared else "no program has it"
-    return f"{known} is {known.state}, and {owner}. {part.sentence()}".rstrip()
+    # Otherwise each gamepad in a drawer would repeat the same refusal.
+    is_idle = part.role is Role.REFUSED and known.connected.status != "True"
+    return f"{known} is {known.state}, and {owner}. {'' if is_idle else part.sentence()}".rstrip()
 
 
 def _command(known: Peripheral) -> str:
@@ -58,7 +62,7 @@ def _command(known: Peripheral) -> str:
     is_free = part_of(known).role in (Role.FREE, Role.REFUSED)
     if known.connected.status != "True" or not known.inputs or not is_free or known.is_shared:
         return ""
-    selection = "--players 4" if known.is_gamepad else known.address
+    selection = "--players 4" if known.is_gamepad else shlex.quote(known.argument)
     place = f" -n {known.reserved_for}" if known.reserved_for else ""
     return f"kubectl bluetooth use deployment/NAME {selection}{place}"
 
@@ -85,7 +89,8 @@ def without_claim(cluster: Snapshot) -> Iterator[Finding]:
                 f" {' or '.join(known.label for known in missed)} there. Only a pod with a claim"
                 " gets a paired controller."
             )
-            yield about(program.workload, _with_remedy(program.workload, text, missed))
+            finding = with_loss(program, _with_remedy(program.workload, text, missed))
+            yield about(program.workload, finding)
 
 
 def _with_remedy(workload: Workload, text: str, missed: Sequence[Peripheral]) -> Finding:

@@ -7,7 +7,14 @@ from collections.abc import Callable, Collection, Iterator
 from ...model.claims import tolerations
 from ...model.claims.selection import Selection
 from ...model.diagnosis import privilege
-from ...model.diagnosis.checks import about, collisions_in, diagnose, how_to_remove, use_again
+from ...model.diagnosis.checks import (
+    about,
+    collisions_in,
+    diagnose,
+    how_to_remove,
+    use_again,
+    with_loss,
+)
 from ...model.finding import Finding
 from ...model.forecast.forecast import forecast
 from ...model.forecast.placement import neighbours, nodes_of
@@ -42,7 +49,9 @@ def findings(cluster: Snapshot, stranded: Collection[str] = ()) -> list[Finding]
             found.append(about(program.workload, Finding("problem", text)))
         elif diagnosis := diagnose(cluster, program):
             found.append(diagnosis.finding)
-        found += (about(program.workload, warning) for warning in _warnings(cluster, program))
+        warnings = [with_loss(program, warning) for warning in _warnings(cluster, program)]
+        warnings += _about_rivals(cluster, program)
+        found += (about(program.workload, warning) for warning in warnings)
     return list(dict.fromkeys((*found, *_screens(cluster), *without_claim(cluster))))
 
 
@@ -63,7 +72,7 @@ def _screens(cluster: Snapshot) -> Iterator[Finding]:
             if neighbours(cluster, program.workload, node)
         ]
         if crowded:
-            text += f" Several of them run at once. To keep only {crowded[0].name}, run:"
+            text += f" Several of them run at once. This ends all but {crowded[0].name}:"
             yield Finding("warning", text, crowded[0].switch)
         else:
             yield Finding("ok", text)
@@ -95,7 +104,7 @@ def _warnings(cluster: Snapshot, program: Program) -> Iterator[Finding]:
         if generated is not None and generated.results:
             text = (
                 f"It requests a controller in resources.limits. {_EVICTED} Remove that limit, and"
-                " run:"
+                " give it a claim:"
             )
             yield Finding("warning", text, workload.use)
     for pod in [next_pod] if next_pod else program.pods:
@@ -112,7 +121,6 @@ def _warnings(cluster: Snapshot, program: Program) -> Iterator[Finding]:
             for container in pod.spec.containers_with(claim.name):
                 yield from privilege.warnings(cluster, program, pod.spec, container, claim.devices)
     yield from _without_joydev(cluster, program)
-    yield from _about_rivals(cluster, program)
 
 
 def without_tolerations(

@@ -103,7 +103,6 @@ def _after_pairing(kubectl: Kubectl, terminal: Terminal, options: Options, devic
     from ...model.claims import printed_claim, single_claim, speakers
     from ...model.claims.selection import Selection
     from ...model.participation import part_of
-    from ...model.snapshot import Snapshot
     from . import next_step
 
     paired = find(kubectl, device)
@@ -127,8 +126,8 @@ def _after_pairing(kubectl: Kubectl, terminal: Terminal, options: Options, devic
     terminal.say(f"{speakers.ADVICE if is_speaker else 'This claim gives the device to a pod:'}\n")
     print_yaml(kubectl, terminal, manifest)
     terminal.say(f"\n{paired.label} is paired.")
-    if sentence := part_of(next_step.wait_for_loan(kubectl, Snapshot(), paired)).sentence():
-        terminal.say(sentence)
+    for line in part_of(next_step.wait_for_loan(kubectl, paired)).lines():
+        terminal.say(line)
     for_deployment, for_pod = next_step.commands_for(paired, kubectl.namespace)
     for line in for_pod if is_speaker else (*for_deployment, *for_pod):
         terminal.say(line)

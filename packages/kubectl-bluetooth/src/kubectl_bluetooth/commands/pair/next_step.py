@@ -10,7 +10,7 @@ from ...cluster import read_cluster, rollout, turns
 from ...cluster.kubectl import Kubectl, KubectlError
 from ...cluster.lookup import find
 from ...model.claims import selection_change
-from ...model.diagnosis.checks import use_again
+from ...model.diagnosis.checks import ENDS_PROGRAM, use_again, with_loss
 from ...model.finding import Finding
 from ...model.forecast.forecast import Forecast, forecast
 from ...model.forecast.guests import is_undecided, template_with_guests, would_keep_room
@@ -29,10 +29,14 @@ from ...terminal import Terminal
 _KIND_KNOWN_WITHIN = 20.0  # seconds
 # The operator reports InputNodeMissing after 10 seconds, and ends the connection after at most 45.
 _LATE_NODES_WITHIN = 60.0  # seconds
-# The operator decides about a guest as soon as the relay has created its mirror.
+# The operator decides about a guest at once, and updates its ResourceSlice within 10 seconds.
 _LOAN_WITHIN = 10.0  # seconds
 _INTERVAL = 1.0  # seconds
 _RESTART_TIMEOUT = 120  # seconds
+_KIND_UNKNOWN = (
+    "It is not known yet what kind of device this is. Press a button on it, and then run"
+    ' "kubectl bluetooth doctor", which says how a program gets it.'
+)
 
 
 def wait_for_inputs(kubectl: Kubectl, paired: Peripheral) -> Peripheral:
@@ -65,16 +69,35 @@ def wait_for_inputs(kubectl: Kubectl, paired: Peripheral) -> Peripheral:
     return paired
 
 
-def wait_for_loan(kubectl: Kubectl, cluster: Snapshot, paired: Peripheral) -> Peripheral:
-    """Poll a new device for a few seconds, until it is known whether it is a guest. Return it.
-
-    There is no wait unless a running claim on its node takes guests.
-    """
+def wait_for_loan(kubectl: Kubectl, paired: Peripheral) -> Peripheral:
+    """Poll a new device for a few seconds, while the operator decides about its loan. Return it."""
     end = time.monotonic() + _LOAN_WITHIN
-    while is_undecided(cluster, paired) and time.monotonic() < end:
+    while part_of(paired).role is Role.PENDING and time.monotonic() < end:
         time.sleep(_INTERVAL)
         paired = find(kubectl, paired.name)
     return paired
+
+
+def _read_when_settled(kubectl: Kubectl, terminal: Terminal, paired: Peripheral) -> Snapshot:
+    """Read the cluster, for a few seconds if it lacks the kind or the loan of a new device."""
+    end = time.monotonic() + _LOAN_WITHIN
+    while True:
+        cluster = read_cluster.read_if_used(kubectl)
+        known = cluster.peripherals.get(paired.name, paired)
+        is_settled = not (_is_slice_behind(cluster, known) or is_undecided(cluster, known))
+        if is_settled or time.monotonic() >= end:
+            return cluster
+        terminal.wait()
+        time.sleep(_INTERVAL)
+
+
+def _is_slice_behind(cluster: Snapshot, known: Peripheral) -> bool:
+    """Return whether the ResourceSlice, from which forecasts are made, lacks a device's kind."""
+    if not (cluster.slices and known.input_kind):
+        return False
+    controller = cluster.controller(known.name)
+    listed = controller.attributes.get("inputKind") if controller else ""
+    return listed not in (known.input_kind, "unavailable")
 
 
 def suggest_next_step(
@@ -89,12 +112,8 @@ def suggest_next_step(
     if paired.belongs_to_node:
         terminal.say(about_node_keyboard(paired))
         return OK
-    cluster = read_cluster.read_if_used(kubectl)
+    cluster = _read_when_settled(kubectl, terminal, paired)
     paired = cluster.peripherals.get(paired.name, paired)
-    if is_undecided(cluster, paired):
-        terminal.wait()
-        paired = wait_for_loan(kubectl, cluster, paired)
-        cluster = read_cluster.read_if_used(kubectl)
     part = part_of(paired)
     controller = cluster.controller(paired.name)
     if controller is not None and controller.claim:
@@ -105,8 +124,11 @@ def suggest_next_step(
         if part.joins_by_press:
             terminal.say(part.sentence())
         return OK
-    if sentence := part.sentence():
-        terminal.say(sentence)
+    if not _is_kind_known(paired) or _is_slice_behind(cluster, paired):
+        terminal.say(_KIND_UNKNOWN)
+        return OK
+    for line in part.lines():
+        terminal.say(line)
     if part.role is Role.PENDING:
         terminal.say('"kubectl bluetooth list" shows the result in a moment.')
     if part.needs_no_restart:
@@ -118,7 +140,7 @@ def suggest_next_step(
         turn = to_restart(cluster, found)
         if may_ask and _agrees(kubectl, terminal, cluster, turn):
             return _restart(kubectl, terminal, cluster, turn, paired)
-        terminal.say(f"{workload} takes it at its next start. This restarts it:")
+        terminal.say(f"{workload} takes it at a restart. {ENDS_PROGRAM}")
         terminal.say(f"    {advice(cluster, found)}")
     if not with_room:
         _suggest_use(kubectl, terminal, cluster, paired, controller)
@@ -166,15 +188,21 @@ def commands_for(paired: Peripheral, namespace: str) -> tuple[list[str], list[st
     """Return two lists of instructions: how to give a device to a Deployment, and to one pod."""
     namespace = paired.reserved_for or namespace
     place = f" -n {shlex.quote(namespace)}" if namespace else ""
-    selection = "--players 4" if paired.is_gamepad else paired.address
-    return [
+    device = shlex.quote(paired.argument)
+    selection = "--players 4" if paired.is_gamepad else device
+    for_deployment = [
         "To give it to a Deployment, run this with its name:",
         f"kubectl bluetooth use deployment/NAME {selection}{place}",
-    ], [
+    ]
+    return for_deployment if _is_kind_known(paired) else [_KIND_UNKNOWN], [
         *([about_node_keyboard(paired)] if paired.belongs_to_node else []),
         "To create the claim for a single pod, run:",
-        f"kubectl bluetooth claim {paired.address}{place} | kubectl apply -f -",
+        f"kubectl bluetooth claim {device}{place} | kubectl apply -f -",
     ]
+
+
+def _is_kind_known(paired: Peripheral) -> bool:
+    return bool(paired.inputs or paired.input_kind)
 
 
 def _suggest_use(
@@ -197,8 +225,10 @@ def _suggest_use(
             terminal.say(f"{program.workload} takes it when its pod starts.")
             continue
         if both := selection_change.with_controller(cluster, program, paired):
-            terminal.say(f"To add it to {program.workload}, run:")
-            terminal.say(both.command(program.workload))
+            text = f"To add it to {program.workload}, run this command:"
+            found = with_loss(program, Finding("ok", text, both.command(program.workload)))
+            for line in (found.text, found.command, *selection_change.about_named(cluster, both)):
+                terminal.say(line)
     for_deployment, _ = commands_for(paired, kubectl.namespace)
     for line in for_deployment:
         terminal.say(line)

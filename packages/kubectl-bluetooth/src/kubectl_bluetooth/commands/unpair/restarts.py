@@ -12,6 +12,7 @@ from dataclasses import replace
 
 from ...cluster import read_cluster, rollout, turns
 from ...cluster.kubectl import Kubectl, KubectlError
+from ...model.diagnosis.checks import ENDS_PROGRAM
 from ...model.forecast.forecast import Forecast, forecast
 from ...model.forecast.shortage import advice_without_missing
 from ...model.forecast.turn import advice, to_restart, to_stop_rivals
@@ -52,7 +53,8 @@ class Restarts:
     def print_commands(self) -> None:
         """Print the command with which the user can restart each workload that has the device."""
         for found in self._users():
-            self._terminal.say(f"To let {found.program.workload} go on without it, restart it:")
+            text = f"To let {found.program.workload} go on without it, restart it. {ENDS_PROGRAM}"
+            self._terminal.say(text)
             self._terminal.say(f"    {advice(self._after, found)}")
 
     def ask(self) -> bool:

@@ -9,7 +9,7 @@ from ...cluster.kubectl import Kubectl, Object
 from ...model.claims.selection import Selection
 from ...model.diagnosis.mount_collisions import Collision
 from ...model.forecast.forecast import Forecast
-from ...model.forecast.guests import lost_guests
+from ...model.forecast.guests import LostGuest, lost_guests
 from ...model.forecast.turn import Move, stopped_by
 from ...model.kinds.pods import Pod
 from ...model.programs import Program
@@ -86,9 +86,10 @@ def give(
         *page_rights.steps_to_grant(kubectl, workload),
     ]
     gets = found.alone.controllers if restarts and program.replicas else ()
+    lost = list(lost_guests(now, workload, gets, goal.template))
     notes = [
         *remarks.notes(now, program, goal, found.best.controllers),
-        *map(str, lost_guests(now, workload, gets, goal.template)),
+        *map(str, lost),
         *about_nodes,
         *remarks.notes_on_mounts(goal, removed),
     ]
@@ -101,13 +102,8 @@ def give(
     if options.dry_run:
         terminal.say(steps.DRY_RUN)
     else:
-        stopped = stopped_by(before)
-        is_stopped = workload in stopped
-        if not (is_stopped or options.force):
-            lost = lost_guests(now, workload, gets, goal.template, stopped)
-            guest_option.confirm_loss(terminal, list(lost))
-        _confirm_removal(terminal, paths, options)
-        node_keyboards.confirm(kubectl, terminal, goal.of_node)
+        is_stopped = workload in stopped_by(before)
+        _confirm(kubectl, terminal, goal, paths, [] if is_stopped else lost, options)
         turns.run(kubectl, terminal, now, before)
         steps.run([*own_steps, *([] if is_stopped else to_reserve), *last_steps])
         old_pods = program.pods if restarts else ()
@@ -151,12 +147,22 @@ def _choose_node(
     return node if node_choice.ask(terminal, found, node) else "", ()
 
 
-def _confirm_removal(terminal: Terminal, paths: Sequence[str], options: Options) -> None:
-    """Ask the user before mounts are removed, and raise Problem unless the answer is yes."""
+def _confirm(
+    kubectl: Kubectl,
+    terminal: Terminal,
+    goal: Goal,
+    paths: Sequence[str],
+    lost: Sequence[LostGuest],
+    options: Options,
+) -> None:
+    """Ask before guests, mounts or the node's keyboards are lost. Raises Problem after a no."""
+    if not options.force:
+        guest_option.confirm_loss(terminal, lost)
     if paths and not options.remove_mounts:
         instead = f"To remove {' and '.join(paths)}, add --remove-mounts."
         if not terminal.confirm(f"Remove {' and '.join(paths)} from its mounts?", instead):
             raise Problem("Nothing was changed.", UNFINISHED)
+    node_keyboards.confirm(kubectl, terminal, goal.of_node)
 
 
 def _follow(

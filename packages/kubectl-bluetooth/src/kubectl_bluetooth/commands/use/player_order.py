@@ -7,7 +7,6 @@ from collections.abc import Iterator
 from ...model.claims.selection import SWITCHED_ON
 from ...model.forecast.matching import can_get
 from ...model.kinds.claims import Template
-from ...model.objects import address_of
 from ...model.snapshot import Snapshot
 
 
@@ -28,4 +27,4 @@ def notes(now: Snapshot, template: Template) -> Iterator[str]:
     ]
     for gamepad in gamepads:
         if len(gamepads) > 1 and not gamepad.attributes.get("commonLayout"):
-            yield f"{address_of(gamepad.name)} changes players only with gamepads of its own model."
+            yield f"{gamepad} changes players only with gamepads of its own model."

@@ -17,6 +17,7 @@ from .selector_mismatch import REMOTE, fits
 
 # Kubernetes allows eight alternatives in a request, and each number of players is one.
 _MOST_PLAYERS = 8
+FIXED_PLAYER = "A gamepad that is named in use has a fixed player, which no guest can take."
 
 
 def comparison(
@@ -36,6 +37,13 @@ def comparison(
     if both is not None and str(both) != str(after):
         yield "To keep both, run:"
         yield f"    {both.command(program.workload)}"
+        yield from about_named(now, both)
+
+
+def about_named(now: Snapshot, advised: Selection) -> Iterator[str]:
+    """Yield `FIXED_PLAYER` if the `use` command of an advice names a gamepad."""
+    if any(now.paired(_device(now, text)).is_gamepad for text in advised.named):
+        yield FIXED_PLAYER
 
 
 def combined(
@@ -62,7 +70,7 @@ def combined(
         )
         if (substitute := next(candidates, None)) is None:
             return None
-        named.append(address_of(substitute.name))
+        named.append(substitute.argument)
         any_other = ""
     # The preset "kiosk" of a request for any remote must not pass to the named gamepads.
     is_kiosk = any(found.named and found.preset == "kiosk" for found in (before, after))
@@ -76,7 +84,7 @@ def with_controller(now: Snapshot, program: Program, new: Peripheral) -> Selecti
     if new.is_gamepad and before.players:
         return replace(before, players=min(before.players + 1, _MOST_PLAYERS))
     preset = "" if before.any_other == "kiosk" else before.preset
-    after = replace(before, named=(new.address,), players=0, preset=preset)
+    after = replace(before, named=(new.argument,), players=0, preset=preset)
     return combined(now, program, before, after)
 
 
@@ -88,6 +96,7 @@ def _device(now: Snapshot, text: str) -> str:
     found = (
         controller.name
         for controller in now.controllers
-        if text in (address_of(controller.name), controller.attributes.get("name"))
+        if text
+        in (address_of(controller.name), controller.attributes.get("name"), controller.argument)
     )
     return next(found, text)

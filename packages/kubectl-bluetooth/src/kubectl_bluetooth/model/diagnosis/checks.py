@@ -42,6 +42,8 @@ from .containers import not_running
 from .input_reader import Doubt, doubt
 from .mount_collisions import Collision
 
+ENDS_PROGRAM = "That ends the running program, and what is not saved is lost:"
+
 
 class Stage(Enum):
     """The conditions for a workload to receive its Bluetooth controllers, in the order checked."""
@@ -87,7 +89,7 @@ def diagnose(
     """
     for step in (step for step in _CHECKS if step in stages):
         for finding in _CHECKS[step](cluster, program):
-            return Diagnosis(step, about(program.workload, finding))
+            return Diagnosis(step, about(program.workload, with_loss(program, finding)))
     if not any(_claims(cluster, program.all_pods)):
         return None
     return Diagnosis(None, about(program.workload, _success(cluster, program)))
@@ -96,6 +98,20 @@ def diagnose(
 def about(workload: Workload, finding: Finding) -> Finding:
     """Return a copy of a finding whose text is prefixed with the kind and name of the workload."""
     return replace(finding, text=readable(f"{workload}: {finding.text}"))
+
+
+def with_loss(program: Program, finding: Finding) -> Finding:
+    """Return a finding about a workload, with a warning if its command ends a running program."""
+    workload = program.workload
+    command = finding.command
+    stops_one = command == workload.switch or command.endswith("--replicas=0")
+    changes_pods = '"template":' in command or any(
+        start and command.startswith(start) for start in (workload.restart, workload.use)
+    )
+    is_running = any(pod.phase == "Running" for pod in program.pods)
+    if stops_one or (changes_pods and is_running and " -o yaml" not in command):
+        return replace(finding, text=f"{finding.text.rstrip('.:')}. {ENDS_PROGRAM}")
+    return finding
 
 
 def collisions_in(cluster: Snapshot, pod: Pod) -> Iterator[tuple[PodClaim, list[Collision]]]:
@@ -262,7 +278,9 @@ def _by_restart(cluster: Snapshot, found: Forecast, gain: Gain) -> Finding:
     """Return a finding that gives a reason for a restart, and says how to restart safely."""
     if command := advice(cluster, found, is_for_sleep=gain.is_for_sleep):
         return Finding(gain.status, f"{gain.text}:", command)
-    return Finding(gain.status, f"{gain.text}. Delete the pod, and create it again.")
+    return Finding(
+        gain.status, f"{gain.text}. End the program: delete the pod, and create it again."
+    )
 
 
 def _allocation(cluster: Snapshot, program: Program) -> Iterator[Finding]:

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ..claims.selection import RESET, SWITCHED_ON, Selection
-from ..claims.selection_change import combined
+from ..claims.selection_change import FIXED_PLAYER, combined
 from ..finding import Finding
 from ..kinds.claims import Claim
 from ..objects import Peripheral
@@ -85,10 +85,13 @@ def fixed_player(
             command = replace(selection, hidraw=False).command(program.workload, RESET)
             return Finding("problem", f"{text} This restarts the game without hidraw:", command)
         exchanged = {known.name: holder, holder.name: known}
-        order = Selection(tuple(exchanged.get(other.name, other).address for other in game))
+        order = Selection(tuple(exchanged.get(other.name, other).argument for other in game))
         named = combined(cluster, program, order, replace(selection, players=0, fixed_order=False))
         if named is not None and not selection.is_reader:
-            text += " This restarts the game with only these gamepads, in the order that you want:"
+            text += (
+                f" {FIXED_PLAYER} This restarts the game with only these gamepads, in the order"
+                " that you want:"
+            )
             return Finding("problem", text, named.command(program.workload))
     return Finding(
         "problem", f"{text} To choose the order, give each gamepad a request of its own."

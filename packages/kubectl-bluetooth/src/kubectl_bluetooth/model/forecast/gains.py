@@ -13,7 +13,7 @@ from ..snapshot import Controller, Snapshot
 from .demand import Demand, taken
 from .guests import guests_of, joined, parts_of_free
 
-_AT_START = "A pod gets its controllers when it starts"
+_BY_RESTART = "A restart lets that controller play"
 
 
 class Gain(NamedTuple):
@@ -96,12 +96,12 @@ def _more_controllers(
     part = parts.get(first.name, Part())
     off = [controller for controller in has if not controller.is_on and controller not in gets]
     if part.role is Role.WAITING and first in guests_of(cluster, program):
-        text = f"{first} waits for a player, and the claim has room for it."
+        text = f"{first} waits for a player, because the game has started with fewer gamepads."
     elif off:
         text = f"It has {off[0]}, which is off, while {first} is on and free."
     else:
-        text = f"{first} is on and free, and the claim has room for it."
-    sentences = " ".join(filter(None, (text, part.message, _AT_START)))
+        text = f"{first} is on and free, and the program has room for it."
+    sentences = " ".join(filter(None, (text, part.message, _BY_RESTART)))
     yield Gain(concerned, "problem", sentences, not playing, takes_guest)
 
 

@@ -123,7 +123,7 @@ def lost_guests(
     guest that is off and has no player is left out, because nobody misses it.
 
     The operator lends no gamepad that two claims would take as a guest. While claims of several
-    namespaces have gamepads of a node, it lends only the gamepads that are reserved for a namespace.
+    namespaces have gamepads of a node, it lends only the gamepads that are reserved for one.
     """
     parts = parts_of_free(cluster)
     ending = (program_of(cluster, other) for other in (workload, *stopped))
@@ -150,7 +150,7 @@ def obstacle_to_guests(cluster: Snapshot, program: Program, gets: Sequence[Contr
     These are the rules of `lost_guests`, seen from the workload that starts.
     """
     if _has_guests_switched_off(cluster):
-        return "No gamepad can join the running game, because an administrator has switched guests off."
+        return "An administrator has switched guests off, so no gamepad can join the running game."
     namespace = program.workload.namespace
     nodes = {controller.node for controller in gets}
     ending = {controller.claim for controller in (*gets, *allocated_to(cluster, program))}

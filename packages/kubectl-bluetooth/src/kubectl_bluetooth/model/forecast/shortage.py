@@ -7,6 +7,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 
 from ..claims.selection import DEVICE_CLASS, Selection
+from ..claims.selection_change import about_named
 from ..claims.selector_mismatch import compared_with, expressions, mismatch, reserved
 from ..finding import Finding
 from ..kinds.claims import Devices, RequestOption
@@ -190,4 +191,5 @@ def advice_without_missing(cluster: Snapshot, program: Program) -> list[str]:
     return [
         "To start it with its other controllers, run:",
         f"    {after.command(program.workload)}",
+        *about_named(cluster, after),
     ]

@@ -1,5 +1,6 @@
 """Which devices the operator disconnects, and that it does not call them back at once."""
 
+import asyncio
 from dataclasses import replace
 
 import pytest
@@ -247,6 +248,16 @@ async def test_a_request_ends_one_connection_and_not_the_next(story):
     room.fleet.wake(room.pad)
     assert await until(lambda: room.reason("Connected") == "Connected", 10)
     assert not await until(lambda: room.reason("Connected") != "Connected", 120)
+
+
+@pytest.mark.looptime(noop_cycles=0)
+async def test_without_any_setting_the_running_operator_switches_off_a_free_pad(story):
+    room = await story()
+    room.fleet.wake(room.pad)
+    assert await until(lambda: room.reason("Connected") == "Connected", 10)
+    await asyncio.sleep(HOUR - 120)  # on the virtual clock
+    assert room.reason("Connected") == "Connected"
+    assert await until(lambda: room.reason("Connected") == "DisconnectedByRequest", 130)
 
 
 @pytest.mark.parametrize(("time", "is_ended"), [("08:00:00", True), ("07:00:00", False)])

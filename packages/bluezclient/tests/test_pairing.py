@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from contextlib import AsyncExitStack
+from contextlib import AsyncExitStack, suppress
 from dataclasses import replace
 
 import pytest
@@ -294,6 +294,47 @@ async def test_an_le_device_that_advertises_to_reconnect_keeps_its_old_bond(
         with pytest.raises(DeviceUnknown, match="keeps its bond"):
             await pairing
     assert client.state.devices[path].bonded
+
+
+@pytest.mark.parametrize(("cause", "is_paired"), [("Authentication", True), ("Remote", False)])
+async def test_an_le_device_that_refuses_its_key_in_each_pause_of_discovery_is_paired_again(
+    client: Client, fake_bluez: FakeBluez, hci0: str, cause: str, is_paired: bool
+) -> None:
+    """Each connection outlasts the pause. A device whose key works keeps its bond."""
+    path = fake_bluez.add_device(hci0, PAD, AddressType="random")
+    fake_bluez.peers.append(replace(PEER))
+
+    async def connect_in_each_pause() -> None:
+        while True:
+            await client.until(lambda state: state.adapters[hci0].discovering, 100)
+            await client.until(lambda state: not state.adapters[hci0].discovering, 100)
+            if calls(fake_bluez, "RemoveDevice"):
+                return
+            fake_bluez.connect_device(path)
+            await asyncio.sleep(2)
+            fake_bluez.disconnect_device(path, cause)
+
+    async with client.pairing_window(ADAPTER) as window:
+        kernel = asyncio.create_task(connect_in_each_pause())
+        with suppress(DeviceUnknown):
+            await window.pair(PAD, deadline=60)
+        kernel.cancel()
+    assert calls(fake_bluez, "RemoveDevice") == calls(fake_bluez, "Pair") == is_paired
+    assert client.state.devices[path].bonded
+
+
+async def test_a_device_that_connects_while_its_old_bond_is_removed_is_paired(
+    client: Client, fake_bluez: FakeBluez, hci0: str
+) -> None:
+    """A connected device does not advertise."""
+    path = fake_bluez.add_device(hci0, PAD)
+    fake_bluez.peers.append(replace(PEER, seen_after=1000))
+    async with client.pairing_window(ADAPTER) as window:
+        pairing = asyncio.create_task(window.pair(PAD))
+        fake_bluez.change(path, "org.bluez.Device1", RSSI=-50)
+        await client.until(lambda state: path not in state.devices, 5)
+        fake_bluez.add_device(hci0, PAD, Connected=True, Bonded=False, Paired=False, Trusted=False)
+        assert (await pairing).bonded
 
 
 @pytest.mark.parametrize("had_bond", [True, False])

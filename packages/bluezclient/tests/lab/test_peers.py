@@ -115,8 +115,9 @@ async def old_keyboard(logs: Path, virtual_radios: object) -> AsyncIterator[OldK
         yield made
 
 
+@pytest.mark.parametrize("mistakes", [0, 1])
 async def test_pair_an_old_keyboard_with_a_pin(
-    client: Client, adapter: Adapter, old_keyboard: OldKeyboard
+    client: Client, adapter: Adapter, old_keyboard: OldKeyboard, mistakes: int
 ) -> None:
     """bluetoothd makes up the PIN for a keyboard (BlueZ `plugins/autopair.c`)."""
     from harness.bluetooth import inputs
@@ -125,14 +126,15 @@ async def test_pair_an_old_keyboard_with_a_pin(
 
     async def on_prompt(prompt: Prompt) -> None:
         prompts.append(prompt)
-        await old_keyboard.type(prompt.code)
+        await old_keyboard.type(prompt.code if len(prompts) > mistakes else "1")
 
     address = Address(old_keyboard.address)
     await old_keyboard.advertise()
     async with client.pairing_window(adapter, on_prompt=on_prompt) as window:
         device = await window.pair(address, deadline=TIMEOUT)
     assert (device.bonded, device.trusted) == (True, True)
-    assert [(prompt.kind, len(prompt.code)) for prompt in prompts] == [(PromptKind.SHOW_PIN, 6)]
+    shown = [(prompt.kind, len(prompt.code)) for prompt in prompts]
+    assert shown == [(PromptKind.SHOW_PIN, 6)] * (1 + mistakes)
     await old_keyboard.wait_usable()
     (node,) = await asyncio.to_thread(inputs.wait_for, address.colons, 1)
     assert node.name == "Old Keyboard"

@@ -143,6 +143,14 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches('^[0-9]*$')
                       message: confirm must be a number, such as "012345", in quotes
+                cancel:
+                  type: boolean
+                  description: >-
+                    Set this field to true to end the pairing. If no key has changed yet, nothing is
+                    paired, and the request fails with the reason CanceledByUser. Once the device's
+                    earlier key is gone or its new key exists, it is too late: the request becomes
+                    Paired, or fails with the reason CanceledTooLate. Deleting the request also ends
+                    the pairing, but does not tell you how far it was.
                 ttlSecondsAfterFinished:
                   type: integer
                   format: int32

@@ -72,7 +72,8 @@ async def settled(scenario: Scenario):
     def is_settled(peripheral):
         ready = condition(peripheral, "Ready")
         return ready.get("status") == "True" or (
-            ready.get("reason") == "NoInputNode" and "a few seconds" not in ready["message"]
+            ready.get("reason") in ("NoInputNode", "PairingIncomplete")
+            and "a few seconds" not in ready["message"]
         )
 
     return await scenario.wait_for("it is ready or advises", PERIPHERALS, scenario.name, is_settled)

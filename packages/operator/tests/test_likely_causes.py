@@ -147,21 +147,36 @@ async def test_a_claim_is_refused_with_the_error_of_the_relay(build):
 
 
 RECORDS = b"[ServiceRecords]\n0x00010001=35\n"
-# The key, the services and the cache of the bond, whether the device is connected -> the advice.
+# The key, the services and the cache of the bond, what the device does -> the advice.
 WITHOUT_NODES = {
-    "no services": ("LinkKey", "", b"", False, "Pair it again."),
-    "only advertised services": ("LinkKey", HID, b"", False, "Pair it again."),
-    "the discovery may still run": ("LinkKey", "", b"", True, "seconds after the pairing."),
-    "a complete bond": ("LinkKey", HID, RECORDS, False, "Press a button to connect it."),
-    "LE repeats the discovery": ("LongTermKey", "", b"", False, "Press a button to connect it."),
+    "no services": ("LinkKey", "", b"", "off", "Pair it again."),
+    "only advertised services": ("LinkKey", HID, b"", "off", "Pair it again."),
+    "the discovery may still run": ("LinkKey", "", b"", "pairing", "seconds after the pairing."),
+    "it stays connected after its pairing": ("LinkKey", "", b"", "on", "Pair it again."),
+    "a complete bond": ("LinkKey", HID, RECORDS, "off", "Press a button to connect it."),
+    "LE repeats the discovery": ("LongTermKey", "", b"", "off", "Press a button to connect it."),
 }
 
 
 @pytest.mark.parametrize("row", WITHOUT_NODES.values(), ids=WITHOUT_NODES)
 def test_a_pairing_that_ended_during_the_service_discovery_has_to_be_repeated(build, row):
-    key, services, cache, connected, advice = row
+    key, services, cache, state, advice = row
     info = f"[General]\nClass=0x002508\nServices={services}\n[{key}]\nKey={'1' * 32}\nRand=1\n"
     cluster = build.cluster(bonds=[build.stored(files={"info": info.encode(), "cache": cache})])
-    world = build.world(device=build.pad(connected=connected), cluster=cluster, relay=Observed(()))
+    windows = build.window(bonding=build.pad_address) if state == "pairing" else {}
+    device = build.pad(connected=state != "off")
+    world = build.world(device=device, cluster=cluster, relay=Observed(()), windows=windows)
     ready, *_ = peripherals.status_of(world).conditions
     assert ready.message.endswith(advice)
+
+
+@pytest.mark.parametrize(("gives_input", "reason"), [(False, "PairingIncomplete"), (True, "Ready")])
+def test_the_mirrors_of_an_earlier_pairing_do_not_make_such_a_bond_ready(
+    build, gives_input, reason
+):
+    info = f"[General]\nClass=0x002508\n[LinkKey]\nKey={'1' * 32}\n"
+    cluster = build.cluster(bonds=[build.stored(build.pad_node, files={"info": info.encode()})])
+    relay = build.observed(build.mirror(connected=gives_input))
+    world = build.world(device=build.pad(connected=gives_input), cluster=cluster, relay=relay)
+    ready, *_ = peripherals.status_of(world).conditions
+    assert (ready.holds, ready.reason) == (gives_input, reason)

@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
+from bluetooth_operator.kinds.ledger import PairingRecord, digests
 from bluetooth_operator.kinds.pairing_request import ListedDevice, PairingRequestStatus, Passkey
 from bluetooth_operator.kinds.reasons import Reason
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS
@@ -309,6 +310,88 @@ def test_a_device_whose_peripheral_is_being_deleted_is_not_paired(build: Any) ->
         bond_files={(RADIO, PAD): bond.files},
     )
     assert [window.device for window in desired_windows(world)] == [None]
+
+
+@pytest.mark.parametrize(
+    ("deleting", "expected"), [(False, ("Failed", "NotTrusted")), (True, ("Open", "Unpairing"))]
+)
+def test_a_blocked_device_is_refused_before_its_key_is_removed(build, deleting, expected):
+    """The block of a device that is being unpaired ends with its Peripheral."""
+    bond = build.stored(request="uid-old")
+    world = build.world(
+        device=build.pad(connected=False, blocked=True),
+        cluster=build.cluster(
+            requests=[open_request(build, PAD.colons)],
+            peripherals=[build.peripheral_object(deleting, trusted=False)],
+            bonds=[bond],
+        ),
+        windows=build.window(seen=(SEEN,)),
+        bond_files={(RADIO, PAD): bond.files},
+    )
+    assert [window.device for window in desired_windows(world)] == [None]
+    assert short(status_of(world))[:2] == expected
+    assert (f"kubectl bluetooth unblock {PAD}" in status_of(world).message) is not deleting
+
+
+def cancelled(request):
+    return request | {"spec": request["spec"] | {"cancel": True}}
+
+
+def test_a_request_without_a_recorded_approval_is_cancelled_even_without_its_radio(build):
+    world = world_with(build, cancelled(build.request_object(PAD.colons)), adapter=None)
+    assert short(status_of(world))[:2] == ("Failed", "CanceledByUser")
+
+
+# The request that has made the stored bond, whether bluetoothd has a bond, the window, and the end.
+CANCELLED = {
+    "a new device": (None, False, {}, ("Failed", "CanceledByUser")),
+    "its attempt has not ended": (None, False, {"approved": PAD}, ("Open", "Pairing")),
+    "its old key is still there": ("uid-old", True, {}, ("Failed", "CanceledByUser")),
+    "its old key is gone": ("uid-old", False, {}, ("Failed", "CanceledTooLate")),
+    "its new key exists": ("uid-pad", True, {"paired": PAD}, ("Paired", "Paired")),
+}
+
+
+@pytest.mark.parametrize(
+    ("made_by", "is_bonded", "window", "end"), CANCELLED.values(), ids=CANCELLED
+)
+def test_a_cancelled_request_pairs_nothing_or_says_that_it_was_too_late(
+    build, made_by, is_bonded, window, end
+):
+    files = {"info": build.info + b"\n[LinkKey]\nKey=" + b"1" * 32}
+    world = build.world(
+        device=build.pad() if is_bonded else None,
+        cluster=build.cluster(
+            requests=[cancelled(open_request(build, PAD.colons))],
+            peripherals=[build.paired_peripheral()] if made_by else [],
+            bonds=[build.stored(files=files, request=made_by)] if made_by else [],
+        ),
+        windows=build.window(**window),
+        bond_files={(RADIO, PAD): files} if is_bonded else {},
+    )
+    if made_by == "uid-old":
+        record = PairingRecord("uid-pad", "games", 7, True, {PAD: digests(files)})
+        world = replace(world, ledger=world.ledger.with_pairing_record((RADIO, PAD), record))
+    status = status_of(world)
+    assert short(status)[:2] == end
+    assert ("too late" in status.message) is (end[1] in ("CanceledTooLate", "Paired"))
+    assert [(it.device, it.is_canceled) for it in desired_windows(world)] == [(None, True)]
+
+
+@pytest.mark.parametrize(
+    "window",
+    [
+        {"approved": PAD},
+        {"approved": PAD, "prompt": Prompt(PromptKind.SHOW_PASSKEY, PAD, "004711")},
+        {"failure": PairingFailure(Reason.AUTHENTICATION_FAILED, "it has failed")},
+        {"failure": PairingFailure(Reason.PAIRING_TIMED_OUT, "it took too long")},
+    ],
+)
+@pytest.mark.parametrize("has_failed", [False, True])
+def test_a_request_says_that_its_last_passkey_has_failed(build, window, has_failed):
+    facts = window | {"has_failed_code": has_failed}
+    status = status_of(world_with(build, open_request(build, PAD.colons), window=facts))
+    assert status.likely_cause.startswith("The last number was wrong") is has_failed
 
 
 def test_a_private_address_gives_no_power_over_the_bond_of_its_owner(build: Any) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator
 from dataclasses import replace
+from itertools import groupby
 from typing import Any
 from unittest.mock import AsyncMock, Mock
 
@@ -13,7 +14,7 @@ from bluetooth_operator.act.bluez.pairing_windows import PairingWindows
 from bluetooth_operator.kinds.reasons import Reason
 from bluetooth_operator.plan.pairing.window import DesiredWindow
 from bluetooth_operator.world import WindowState
-from bluezclient import Address, AgentRegistration, Client, PromptKind
+from bluezclient import Address, AgentRegistration, Client, PairingWindow, PromptKind
 from bluezclient.testing import FakeBluez, LoopbackBroker, Peer
 
 pytestmark = [pytest.mark.looptime, pytest.mark.asyncio]
@@ -369,3 +370,97 @@ async def test_no_pairing_begins_for_a_bonded_device_that_only_another_scan_has_
         peer.in_range, peer.rssi = True, -41
         await asyncio.sleep(30)
         assert windows.states()["uid-1"].paired == PAD
+
+
+PASSKEY = ("DisplayPasskey", "uq", (12345, 0))
+# Whether the device has an old bond, how it behaves, the second of the cancellation, and whether
+# it has a bond in the end. It is seen after one second.
+CANCELLATIONS = {
+    "before it is seen": (False, {}, 0.5, False),
+    "before its key exists": (False, {"bond_after": 20}, 10, False),
+    "while its passkey is shown": (False, {"bond_after": 20, "agent_calls": [PASSKEY]}, 10, False),
+    "after its key exists": (False, {"services_after": 20}, 10, True),
+    "before its old key is removed": (True, {"outcomes": ["Failed"]}, 1.2, True),
+    "after its old key is removed": (True, {"bond_after": 20}, 10, True),
+    "its old key is removed, and the attempt fails": (
+        True, {"bond_after": 20, "outcomes": ["Failed"]}, 10, False
+    ),
+    "its old key is removed, and the user declines its number": (
+        True, {"agent_calls": [("RequestConfirmation", "u", (12345,))]}, 10, False
+    ),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(
+    ("had_bond", "behaviour", "second", "has_bond"), CANCELLATIONS.values(), ids=CANCELLATIONS
+)
+async def test_a_cancelled_pairing_goes_on_only_if_it_has_changed_a_key(
+    windows, client, fake_bluez, had_bond, behaviour, second, has_bond
+):
+    if had_bond:
+        fake_bluez.add_device(HCI0, PAD)
+    fake_bluez.peers.append(Peer(PAD, class_of_device=KEYBOARD, **behaviour))
+    windows.set_desired([replace(OPEN, device=PAD)])
+    await asyncio.sleep(second)
+    for _ in range(900):  # each plan repeats it
+        windows.set_desired([replace(OPEN, is_canceled=True)])
+        await asyncio.sleep(0.1)
+    state, device = windows.states()["uid-1"], client.state.device(PAD)
+    assert bool(device and device.bonded) is has_bond
+    is_new = has_bond and calls(fake_bluez, "Pair") == 1
+    assert (state.approved, state.paired) == (None, PAD if is_new else None)
+
+
+async def test_a_bond_that_is_made_in_the_moment_of_the_abort_is_reported(windows, fake_bluez):
+    fake_bluez.peers.append(Peer(PAD, bond_after=20))
+    windows.set_desired([replace(OPEN, device=PAD)])
+    await asyncio.sleep(10)
+    fake_bluez.change(f"{HCI0}/{PAD.path_segment}", "org.bluez.Device1", Bonded=True)
+    windows.set_desired([replace(OPEN, is_canceled=True)])
+    await asyncio.sleep(10)
+    assert windows.states()["uid-1"].paired == PAD
+
+
+async def test_a_closing_window_does_not_disturb_the_pairing_in_the_next_one(windows, fake_bluez):
+    fake_bluez.peers.append(Peer(PAD, bond_after=40, agent_calls=[PASSKEY]))
+    windows.set_desired([replace(OPEN, device=PAD)])
+    await asyncio.sleep(10)
+    fake_bluez.hang_next("RemoveDevice")
+    windows.set_desired([])
+    windows.set_desired([DesiredWindow("uid-2", "games", RADIO, PAD)])
+    await asyncio.sleep(35)
+    assert windows.states()["uid-2"].prompt.code == "012345"
+    await asyncio.sleep(60)
+    assert windows.states()["uid-2"].paired == PAD
+
+
+async def test_an_unexpected_error_ends_an_attempt_like_any_other(windows, fake_bluez, monkeypatch):
+    fake_bluez.peers.append(Peer(PAD))
+    with monkeypatch.context() as patch:
+        patch.setattr(PairingWindow, "pair", AsyncMock(side_effect=KeyError))
+        windows.set_desired([replace(OPEN, device=PAD)])
+        await asyncio.sleep(5)
+    assert windows.states()["uid-1"].failure.reason == Reason.PAIRING_FAILED
+    await asyncio.sleep(30)
+    assert windows.states()["uid-1"].paired == PAD
+
+
+async def test_a_passkey_has_failed_when_another_follows_it(windows, client, fake_bluez):
+    peer = Peer(PAD, bond_after=10, services_after=10, outcomes=["AuthenticationFailed"])
+    peer.agent_calls = [PASSKEY]
+    fake_bluez.peers.append(peer)
+    windows.set_desired([replace(OPEN, device=PAD)])
+    shown = []
+    for _ in range(80):
+        await asyncio.sleep(0.5)
+        state = windows.states()["uid-1"]
+        if state.prompt:
+            peer.agent_calls = [("DisplayPasskey", "uq", (54321, 0))]
+        shown.append((state.prompt and state.prompt.code, state.has_failed_code))
+    assert [step for step, _ in groupby(shown)] == [
+        (None, False),
+        ("012345", False),
+        (None, True),
+        ("054321", True),
+        (None, False),
+    ]

@@ -22,7 +22,8 @@ class PairingRequestSpec:
     """The spec of a PairingRequest: the radio to pair on, the approved device, and time limits.
 
     `adapter` and `device` are Bluetooth addresses in any notation. `confirm` is the user's answer
-    when the pairing needs a number to be compared or entered.
+    when the pairing needs a number to be compared or entered. `cancel` asks the operator to end
+    the request, which it does without removing a key.
     """
 
     adapter: str = ""
@@ -30,6 +31,7 @@ class PairingRequestSpec:
     confirm: str = ""
     window_seconds: int = renamed("windowSeconds", 180)
     ttl_seconds_after_finished: int = renamed("ttlSecondsAfterFinished", DEFAULT_TTL)
+    cancel: bool = False
 
     def __post_init__(self) -> None:
         if not 15 <= self.window_seconds <= 900:

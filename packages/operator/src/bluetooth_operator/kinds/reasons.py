@@ -58,6 +58,7 @@ class Reason(StrEnum):
     KEEPS_DISCONNECTING = "KeepsDisconnecting"
     ON_USB_CABLE = "OnUsbCable"
     CONNECTED_BY_CABLE = "ConnectedByCable"
+    PAIRING_INCOMPLETE = "PairingIncomplete"
     NO_EVENTS = "NoEvents"
     RELAY_UNAVAILABLE = "RelayUnavailable"
     RELAY_ERROR = "RelayError"
@@ -97,6 +98,8 @@ class Reason(StrEnum):
     # PairingRequest that has ended
     PAIRED = "Paired"
     NOT_APPROVED = "NotApproved"
+    CANCELED_BY_USER = "CanceledByUser"
+    CANCELED_TOO_LATE = "CanceledTooLate"
     DEVICE_NOT_OWNED = "DeviceNotOwned"
     DEVICE_NEVER_SEEN = "DeviceNeverSeen"
     WINDOW_CLOSED = "WindowClosed"

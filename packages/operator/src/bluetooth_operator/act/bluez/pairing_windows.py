@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import replace
@@ -20,6 +20,7 @@ from bluezclient import (
     AgentRegistration,
     BluezError,
     Client,
+    Device,
     PairingWindow,
     Prompt,
     PromptKind,
@@ -67,6 +68,9 @@ class PairingWindows:
         self._recorder = recorder
         self._changed = changed
         self._windows: dict[Address, _Window] = {}
+        # A closed window cleans up for some seconds, which would remove the device and the approval
+        # of the radio's next window. So each window holds its radio's lock until it has ended.
+        self._locks: defaultdict[Address, asyncio.Lock] = defaultdict(asyncio.Lock)
 
     def states(self) -> Mapping[str, WindowState]:
         """Return the state of the pairing window for each PairingRequest, by the request's UID."""
@@ -84,8 +88,14 @@ class PairingWindows:
             self._windows.pop(adapter).task.cancel()
         for adapter, sharing in requests.items():
             if adapter not in self._windows:
-                window = _Window(self._client, self._agent, self._recorder, self._changed, adapter)
-                self._windows[adapter] = window
+                self._windows[adapter] = _Window(
+                    self._client,
+                    self._agent,
+                    self._recorder,
+                    self._changed,
+                    adapter,
+                    self._locks[adapter],
+                )
             self._windows[adapter].set_requests(sharing)
 
     async def stop(self) -> None:
@@ -111,6 +121,7 @@ class _Window:
         recorder: PairingRecorder,
         changed: Callable[[], None],
         adapter: Address,
+        lock: asyncio.Lock,
     ) -> None:
         self._client = client
         self._agent = agent
@@ -121,12 +132,16 @@ class _Window:
         self._pairings: dict[str, WindowState] = {}
         self._attempts: Counter[str] = Counter()
         self._awaiting_retry: set[str] = set()
+        # The first number that each request's user had to type on the device.
+        self._first_codes: dict[str, str] = {}
+        # The device whose pairing was last aborted, if its attempt had begun.
+        self._aborted: Device | None = None
         self._problem = ""
         self._seen: dict[Address, SeenDevice] = {}
         self._window: PairingWindow | None = None
         self._running: tuple[str, asyncio.Task[None]] | None = None
         self._woken = asyncio.Event()
-        self.task = asyncio.create_task(self._run(), name=f"pairing window of {adapter}")
+        self.task = asyncio.create_task(self._run(lock), name=f"pairing window of {adapter}")
 
     def states(self) -> Iterable[tuple[str, WindowState]]:
         """Yield the UID of each request that shares this window, with the state for that request.
@@ -141,17 +156,28 @@ class _Window:
             state = replace(self._pairings.get(uid, WindowState()), seen=seen, problem=problem)
             if state.approved is not None and window is not None:
                 state = replace(state, bonding=bonding, prompt=window.prompt)
-            yield uid, state
+            yield uid, replace(state, has_failed_code=self._has_failed_code(uid, state))
+
+    def _has_failed_code(self, uid: str, state: WindowState) -> bool:
+        """Return whether a request's first passkey or PIN is gone, and its device is not bonded."""
+        device = self._window.pairing if self._window and state.approved else None
+        if uid not in self._first_codes or state.paired or (device and device.bonded):
+            return False
+        return state.prompt is None or state.prompt.code != self._first_codes[uid]
 
     def set_requests(self, requests: Mapping[str, DesiredWindow]) -> None:
-        """Set the requests that share this window, and cancel the pairing of a removed request."""
+        """Set the requests that share this window, and abort a pairing that is not wanted."""
         self._requests = requests
-        if self._running is not None and self._running[0] not in requests:
-            self._running[1].cancel()
+        if self._running is not None and self._window is not None:
+            uid, pairing = self._running
+            if _has_to_abort(requests.get(uid), self._window) and not pairing.cancelling():
+                self._aborted = self._window.pairing
+                pairing.cancel()
         self._pairings = {uid: state for uid, state in self._pairings.items() if uid in requests}
         self._woken.set()
 
-    async def _run(self) -> None:
+    async def _run(self, lock: asyncio.Lock) -> None:
+        await lock.acquire()
         unsubscribe = self._client.subscribe(lambda _: self._woken.set())
         backoff = Backoff(REOPEN_AFTER / 2, LONGEST_WAIT)
         try:
@@ -173,6 +199,7 @@ class _Window:
                 await asyncio.sleep(backoff.next(at_least=REOPEN_AFTER))
         finally:
             unsubscribe()
+            lock.release()
 
     async def _open(self) -> None:
         """Start scanning on the radio, wait for an approved device, and try once to pair it."""
@@ -184,17 +211,27 @@ class _Window:
             await self._pair_while_requested(window, await self._next())
 
     async def _pair_while_requested(self, window: PairingWindow, request: DesiredWindow) -> None:
-        """Pair the device of a request; `set_requests` cancels that when the request is gone."""
+        """Pair the device of a request; `set_requests` can abort that."""
+        self._aborted = None
         pairing = asyncio.create_task(self._pair(window, request), name=f"pair {request.device}")
         self._running = request.uid, pairing
         try:
             await asyncio.wait([pairing])
         finally:
             self._running = None
-            pairing.cancel()
+            if not pairing.cancelling():
+                pairing.cancel()
             await asyncio.wait([pairing])
         if not pairing.cancelled():
             pairing.result()
+        elif self._pairings.get(request.uid, WindowState()).approved is not None:
+            # The bond can have been made in the moment of the abort.
+            device = self._client.state.devices.get(self._aborted.path) if self._aborted else None
+            if device is not None and device.bonded:
+                self._paired(request, device)
+            else:
+                del self._pairings[request.uid]
+                self._changed()
 
     async def _next(self) -> DesiredWindow:
         """Wait for a request that still has to pair its approved device, and return it.
@@ -252,29 +289,34 @@ class _Window:
     async def _pair(self, window: PairingWindow, request: DesiredWindow) -> None:
         device = request.device
         assert device is not None
-        keys = {"adapter": str(request.adapter), "peripheral": str(device)}
         self._set(request, WindowState(approved=device))
         try:
             await self._recorder.begin(request, device)
         except (ApiError, OSError) as error:
             message = f"it was not begun, because its bond could not be saved: {error}"
-            self._failed(request, PairingFailure(Reason.BOND_NOT_SAVED, message), keys)
+            self._failed(request, PairingFailure(Reason.BOND_NOT_SAVED, message))
             return
         try:
             paired = await window.pair(device, deadline=PAIRING_TIMEOUT)
         except BluezError as error:
             failure = PairingFailure(_reason(error), str(error), error.bond_removed)
-            self._failed(request, failure, keys)
+            self._failed(request, failure)
             return
-        _log.info("paired %s", paired.address, extra=keys)
+        except Exception as error:
+            # The request would otherwise count as being paired forever, and never expire.
+            self._failed(request, PairingFailure(Reason.PAIRING_FAILED, repr(error)))
+            raise
+        self._paired(request, paired)
+        await asyncio.shield(release(self._client, paired))
+
+    def _paired(self, request: DesiredWindow, paired: Device) -> None:
+        """Log and record a successful pairing."""
+        _log.info("paired %s", paired.address, extra=_log_keys(request))
         with suppress(OSError):  # the next pass writes the ledger again, and reports a failure
             self._recorder.paired(request, paired.address)
         self._set(request, WindowState(paired=paired.address))
-        await asyncio.shield(release(self._client, paired))
 
-    def _failed(
-        self, request: DesiredWindow, failure: PairingFailure, keys: Mapping[str, str]
-    ) -> None:
+    def _failed(self, request: DesiredWindow, failure: PairingFailure) -> None:
         """Log and record a failed pairing, and allow a new attempt after `RETRY_AFTER` seconds."""
 
         def retry() -> None:
@@ -282,7 +324,9 @@ class _Window:
             self._woken.set()
 
         message = "pairing %s failed: %s: %s"
-        _log.warning(message, request.device, failure.reason, failure.message, extra=keys)
+        _log.warning(
+            message, request.device, failure.reason, failure.message, extra=_log_keys(request)
+        )
         self._awaiting_retry.add(request.uid)
         asyncio.get_running_loop().call_later(RETRY_AFTER, retry)
         self._set(request, WindowState(failure=failure))
@@ -295,6 +339,8 @@ class _Window:
         """
         self._changed()
         if prompt.kind in (PromptKind.SHOW_PASSKEY, PromptKind.SHOW_PIN):
+            if self._running is not None:
+                self._first_codes.setdefault(self._running[0], prompt.code)
             return None
         if prompt.kind is PromptKind.CONFIRM and self._has_no_display():
             return True
@@ -336,6 +382,20 @@ class _Window:
         now = {seen.address: seen for seen in self._window.seen} if self._window else {}
         seen = [*now.items(), *((key, old) for key, old in self._seen.items() if key not in now)]
         return dict(seen[:MAX_SEEN])
+
+
+def _has_to_abort(request: DesiredWindow | None, window: PairingWindow) -> bool:
+    """Return whether the running pairing has to end, because its request is gone or cancelled.
+
+    A cancelled pairing that has changed a key goes on, unless it waits for the user.
+    """
+    if request is None:
+        return True
+    return request.is_canceled and (window.prompt is not None or not window.has_changed_keys)
+
+
+def _log_keys(request: DesiredWindow) -> dict[str, str]:
+    return {"adapter": str(request.adapter), "peripheral": str(request.device)}
 
 
 def _reason(error: BluezError) -> Reason:

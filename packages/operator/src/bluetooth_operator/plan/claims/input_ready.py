@@ -40,6 +40,10 @@ def input_ready(world: World, controller: Controller) -> Condition:
             " the DaemonSet uinputrelay."
         )
         return condition("InputReady", False, Reason.RELAY_UNAVAILABLE, message)
+    # The mirrors of an earlier pairing can still exist, but no event will reach them.
+    if lacks_service_records(world, controller):
+        message = "The pairing ended before the services of the device were read. Pair it again."
+        return condition("InputReady", False, Reason.PAIRING_INCOMPLETE, message)
     if lacks_input_node(world, controller.address):
         if world.relay_state(controller.address).on_usb:
             message = usb_cable_message(world, controller)
@@ -81,8 +85,6 @@ def _why_no_node(world: World, controller: Controller) -> str:
         return fault.message
     if is_connected(world, controller):
         return "The device has no device files yet. They appear a few seconds after the pairing."
-    if lacks_service_records(controller):
-        return "The pairing ended before the services of the device were read. Pair it again."
     return "The buttons of the device are not known yet. Press a button to connect it."
 
 

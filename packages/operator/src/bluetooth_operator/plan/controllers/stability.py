@@ -48,7 +48,7 @@ _FOR_CLONE = (
 def stability(world: World, controller: Controller) -> Condition | None:
     """Return the condition Stable of a device with a fault, or None if it has no fault."""
     # After an interrupted pairing, each connection ends at once. The cure is another pairing.
-    if not world.mirrors(controller.address) and lacks_service_records(controller):
+    if lacks_service_records(world, controller):
         return None
     fault = _lasting_fault(world, controller)
     if fault is not None and fault.reason == Reason.DRIVER_FAILED:

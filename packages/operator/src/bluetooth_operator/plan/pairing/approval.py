@@ -12,6 +12,7 @@ from bluezclient import Address
 from ...kinds.pairing_request import PairingRequest
 from ...kinds.reasons import Reason
 from ...world import World
+from ..controllers.trust import is_untrusted
 from ..keys.ownership import is_first_to_approve, paired_device
 from ..keys.privacy import awaits_privacy, records
 from ..storage.radio_readiness import RadioState, radio_states
@@ -21,9 +22,9 @@ def approved_device(world: World, request: PairingRequest) -> Address | None:
     """Return the address of the device that may be paired now for a request, or None.
 
     This is the request's `spec.device`, once the approval is recorded in the condition Pairing and
-    the device's Secret has been read. The result is None if another request approved the device
-    first, if the device belongs to another namespace or is being unpaired, if the cached objects
-    may be outdated, or if bluetoothd is about to be restarted.
+    the device's Secret has been read. The result is None if the user has cancelled the request, if
+    another request approved the device first, if there is a `refusal`, if the device is being
+    unpaired, if the cached objects may be outdated, or if bluetoothd is about to be restarted.
     """
     device = request.device
     adapter = request.adapter
@@ -38,27 +39,41 @@ def approved_device(world: World, request: PairingRequest) -> Address | None:
         # The Adapter's annotation has to record the followed privacy mode first. With a bond and
         # without that annotation, a radio would stop following the mode of the other radios.
         return None
-    peripheral = world.objects.peripherals.get(device)
-    if peripheral is not None and peripheral.metadata.deleting:
+    if _is_deleted(world, device):
         # The unpairing that is in progress would remove the new bond too.
         return None
-    return None if refusal(world, request) else device
+    return None if request.spec.cancel or refusal(world, request) else device
 
 
 def refusal(world: World, request: PairingRequest) -> tuple[Reason, str] | None:
-    """Return a reason and a message if a request names a device that belongs to another namespace.
+    """Return a reason and a message if a request's device is blocked or has another owner.
 
     The result is None if the request's namespace may pair the device, or if it names no device.
     """
-    namespace = request.metadata.namespace
     device = request.device
-    if device is None or _owners(world, device) <= {namespace}:
+    if device is None:
         return None
-    message = (
-        f"{device} belongs to another namespace. Pair it from there, or ask a cluster"
-        " administrator to hand it over as docs/how-to/troubleshooting.md says."
-    )
-    return Reason.DEVICE_NOT_OWNED, message
+    if not _owners(world, device) <= {request.metadata.namespace}:
+        message = (
+            f"{device} belongs to another namespace. Pair it from there, or ask a cluster"
+            " administrator to hand it over as docs/how-to/troubleshooting.md says."
+        )
+        return Reason.DEVICE_NOT_OWNED, message
+    if is_untrusted(world, device) and not _is_deleted(world, device):
+        # A pairing would replace the working key, and the block would then disconnect the device
+        # before bluetoothd has read its services. Such a bond never works.
+        message = (
+            f"{device} is blocked, and keeps its key. Unblock it with"
+            f' "kubectl bluetooth unblock {device}", and press a button on it. If it does not'
+            " connect then, start a new pairing."
+        )
+        return Reason.NOT_TRUSTED, message
+    return None
+
+
+def _is_deleted(world: World, device: Address) -> bool:
+    peripheral = world.objects.peripherals.get(device)
+    return peripheral is not None and peripheral.metadata.deleting
 
 
 def _owners(world: World, device: Address) -> set[str]:

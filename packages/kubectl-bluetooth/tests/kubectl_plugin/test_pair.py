@@ -10,6 +10,7 @@ import pytest
 import yaml
 from kubectl_bluetooth import problem
 from kubectl_bluetooth.cluster.kubectl import Event, KubectlError, Object
+from kubectl_bluetooth.commands.pair import command
 from kubectl_bluetooth.commands.pair.command import Options, pair
 from kubectl_bluetooth.commands.pair.dialog import Dialog
 from kubectl_bluetooth.commands.pair.view import PairingView
@@ -19,6 +20,7 @@ from rich.console import Console
 
 from .conftest import RecordedKubectl, objects, refused
 from .household import template_with
+from .test_pair_waiting import Clock
 
 REQUESTS, PERIPHERALS = objects("PairingRequest"), objects("Peripheral")
 READY = PERIPHERALS["Ready Bonded Stored MirrorsReady Connected"]
@@ -27,7 +29,7 @@ PAD = "A0:AB:51:33:B7:12"
 ANSWERS: dict[str, Any] = {
     "create": {},
     "delete pairingrequests": "",
-    "patch pairingrequests": "",
+    "patch pairingrequests": {"metadata": {"name": "pad"}},
     "get pairingrequests": REQUESTS["Paired Paired"],
     "get peripherals": READY,
     "get deviceclasses": {},
@@ -175,6 +177,55 @@ def test_a_window_that_does_not_open_ends_the_command(
         pair(cluster, terminal, Options(adapter=RADIO, seconds=seconds))
     assert caught.value.status == problem.UNFINISHED
     assert cluster.calls[-1].startswith("delete pairingrequests")
+
+
+def cancelled(state: str) -> Object:
+    return REQUESTS[state] | {"spec": REQUESTS[state]["spec"] | {"cancel": True}}
+
+
+def ended(reason: str, message: str) -> Object:
+    conditions = [{"type": "Complete", "reason": reason}]
+    status = {"phase": "Failed", "message": message, "conditions": conditions}
+    return cancelled("Open Pairing") | {"status": status}
+
+
+PAIRING = cancelled("Open Pairing")
+# The request when spec.cancel is written, the request later, and the start of the last line.
+CANCELLATIONS = {
+    "no device is approved": (cancelled("Open WindowOpen"), None, "The pairing window is closed."),
+    "the CRD lacks the field": (REQUESTS["Open Pairing"], None, "The pairing window is closed."),
+    "in time": (PAIRING, ended("CanceledByUser", "Nothing was paired."), "Nothing was paired."),
+    "the old key is gone": (PAIRING, ended("CanceledTooLate", "Too late."), "Too late."),
+    "the new key exists": (PAIRING, cancelled("Paired Paired"), "It was too late to cancel"),
+    "it has just ended": (cancelled("Paired Paired"), {}, "It was too late to cancel"),
+    "the operator does not answer": (PAIRING, PAIRING, "It may be too late to cancel"),
+}
+
+
+@pytest.mark.parametrize(("written", "later", "start"), CANCELLATIONS.values(), ids=CANCELLATIONS)
+def test_ctrl_c_pairs_nothing_or_says_that_it_was_too_late(
+    written, later, start, terminal, capsys, monkeypatch
+):
+    def ctrl_c():
+        raise KeyboardInterrupt
+        yield
+
+    monkeypatch.setattr(command, "time", Clock())
+    answers = ANSWERS | {"patch pairingrequests": written, "get pairingrequests": later}
+    cluster = RecordedKubectl(answers, ctrl_c(), ["--namespace=games"])
+    with pytest.raises(KeyboardInterrupt):
+        pair(cluster, terminal, Options(adapter=RADIO))
+    assert lines(capsys)[-1].startswith(start)
+    assert any(call.startswith("delete") for call in cluster.calls) is (later is None)
+
+
+def test_a_pad_whose_services_were_not_read_is_no_success(terminal):
+    failed = copy.deepcopy(READY)
+    fault = {"status": "False", "reason": "PairingIncomplete", "message": "Pair it again."}
+    failed["status"]["conditions"][0] |= fault
+    cluster = kubectl(REQUESTS["Paired Paired"], **{"get peripherals": failed})
+    with pytest.raises(problem.Problem, match=r"does not work\. Pair it again\."):
+        pair(cluster, terminal, Options(adapter=RADIO))
 
 
 def test_a_refused_request_is_reported_and_not_the_refused_deletion(terminal: Terminal) -> None:

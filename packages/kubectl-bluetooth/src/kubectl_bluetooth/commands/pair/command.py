@@ -6,6 +6,7 @@ time for which the radio searches is called the pairing window.
 
 from __future__ import annotations
 
+import json
 import secrets
 import signal
 import sys
@@ -46,11 +47,13 @@ _Handler = Callable[[int, FrameType | None], Any] | signal.Handlers
 _SIGNALS = ("SIGINT", "SIGTERM", "SIGHUP")
 TICK = 0.2  # seconds between two polls of the keyboard
 # The reasons for a failed request after which another attempt would fail in the same way.
-_FINAL = ("DeviceNotOwned", "InvalidSpec")
+_FINAL = ("DeviceNotOwned", "InvalidSpec", "NotTrusted")
 # The operator is expected to finish a request within this many seconds after its window closes.
 _OVERDUE = 5.0
 # The pairing of an approved device can outlast the window, for example while a passkey is typed.
 _OVERDUE_WITH_DEVICE = 60.0
+# The seconds for which the command waits to learn whether a cancellation was in time.
+_CANCELLATION = 30.0
 
 
 @dataclass(frozen=True)
@@ -117,6 +120,8 @@ def _after_pairing(kubectl: Kubectl, terminal: Terminal, options: Options, devic
     if not is_speaker:
         terminal.wait()
         paired = next_step.wait_for_inputs(kubectl, paired)
+    if paired.ready.reason == "PairingIncomplete":
+        raise Problem(f"{paired.label} does not work. {paired.advice}", UNFINISHED)
     if sys.stdout.isatty() and not is_speaker:
         terminal.say(f"{paired.label} is paired.")
         return next_step.suggest_next_step(kubectl, terminal, paired, may_ask=may_ask)
@@ -165,9 +170,9 @@ def _manifest(name: str, adapter: str, options: Options) -> Object:
 
 @contextmanager
 def _closing(kubectl: Kubectl, terminal: Terminal, name: str) -> Iterator[None]:
-    """Delete the PairingRequest `name` if the context ends with an exception, even with Ctrl-C.
+    """Cancel the PairingRequest `name` if the context ends with an exception, even with Ctrl-C.
 
-    The deletion closes the pairing window. Within the context, SIGTERM and SIGHUP act like Ctrl-C.
+    Within the context, SIGTERM and SIGHUP act like Ctrl-C.
     """
     is_ending = False
 
@@ -184,17 +189,43 @@ def _closing(kubectl: Kubectl, terminal: Terminal, name: str) -> Iterator[None]:
         try:
             yield
         except KubectlError:
-            # The same problem can prevent the deletion. The user has to see the first error.
+            # The same problem can prevent the cancellation. The user has to see the first error.
             with suppress(KubectlError):
-                kubectl.delete(REQUESTS, name)
+                terminal.say(_cancel(kubectl, name))
             raise
         except BaseException:
             # A second Ctrl-C must not end kubectl, which inherits the ignored signals.
             with _handling(signal.SIG_IGN, *_SIGNALS):
                 terminal.say("Closing the pairing window ...")
-                kubectl.delete(REQUESTS, name)
-                terminal.say("The pairing window is closed.")
+                terminal.say(_cancel(kubectl, name))
             raise
+
+
+def _cancel(kubectl: Kubectl, name: str) -> str:
+    """Cancel a PairingRequest, and return the sentences that say whether that was in time."""
+    patch = f"--patch={json.dumps({'spec': {'cancel': True}})}"
+    request = Request(name)
+    with suppress(KubectlError):  # the request may not exist; the deletion reports other errors
+        written = kubectl.run("patch", REQUESTS, name, "--type=merge", patch, "--output=json")
+        request = Request.parse(json.loads(written))
+    if not request.may_be_too_late:
+        kubectl.delete(REQUESTS, name)
+        return "The pairing window is closed."
+    end = time.monotonic() + _CANCELLATION
+    while not request.finished and time.monotonic() < end:
+        time.sleep(TICK)
+        request = Request.parse(kubectl.get(REQUESTS, name))
+    if request.phase == PAIRED:
+        return (
+            f"It was too late to cancel: {request.device} is paired. To unpair it, run"
+            f' "kubectl bluetooth unpair {request.peripheral}".'
+        )
+    if request.finished:
+        return request.sentence
+    return (
+        f"It may be too late to cancel, because the pairing of {request.device} has not ended yet."
+        f' To see how it ends, run "kubectl describe pairingrequest {name} -n {kubectl.namespace}".'
+    )
 
 
 @contextmanager

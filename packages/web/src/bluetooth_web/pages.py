@@ -61,13 +61,14 @@ def household(cluster: Cluster, mark: str) -> dict[str, Any]:
     """
     has_radio = cluster.settings.has_radio
     now = cluster.clock()
-    controllers = sorted(Controller.all_of(cluster.peripherals.items.values(), now), key=_order)
+    peripherals = cluster.peripherals.items.values()
+    controllers = sorted(Controller.all_of(peripherals, now, has_radio), key=_order)
     radios = sorted(map(Radio.of, cluster.adapters.items.values()), key=_order)
     requests = cluster.requests.items.values()
     own = (item for item in requests if item["metadata"]["labels"][OWN] == mark)
     shown = [controller for controller in controllers if has_radio(controller.radio)]
-    aliases = {controller.address: controller.alias for controller in shown}
-    pairings = (Pairing.of(item, now, taken_by_others(item, requests), aliases) for item in own)
+    paired = {controller.address: controller for controller in shown}
+    pairings = (Pairing.of(item, now, taken_by_others(item, requests), paired) for item in own)
     return {
         "radios": {radio.name: radio for radio in radios if has_radio(radio.name)},
         "controllers": {controller.name: controller for controller in shown},

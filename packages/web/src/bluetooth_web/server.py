@@ -17,6 +17,7 @@ from .programs import PROGRAMS, Programs
 from .rate_limits import add_limits
 from .renderings import RENDERINGS, Renderings
 from .routes import routes
+from .routes.pairings import closing_after_logout
 from .settings import Settings
 from .turns import TURNS, Turns
 
@@ -28,6 +29,7 @@ def application(cluster: Cluster) -> web.Application:
     app[PROGRAMS] = Programs(cluster)
     app[TURNS] = Turns(cluster, app[PROGRAMS])
     app.cleanup_ctx.append(app[TURNS].running)
+    app.cleanup_ctx.append(closing_after_logout)
     app[RENDERINGS] = Renderings(cluster)
     add_limits(app)
     app[STREAMS] = {}

@@ -7,13 +7,20 @@ from __future__ import annotations
 
 import time
 from collections import Counter
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 
 from draplugin.kube import Object
 from kubectl_bluetooth.model.battery import ago
-from kubectl_bluetooth.model.objects import Adapter, Peripheral, Request, SeenDevice, name_of
+from kubectl_bluetooth.model.objects import (
+    Adapter,
+    Condition,
+    Peripheral,
+    Request,
+    SeenDevice,
+    name_of,
+)
 from kubectl_bluetooth.model.participation import Part, Role, part_of
 from kubectl_bluetooth.model.players import vacancies
 from kubectl_bluetooth.model.reasons import CONNECTED_BY_CABLE, ON_USB_CABLE
@@ -22,8 +29,11 @@ from kubectl_bluetooth.model.text import folded
 from .words import (
     BEING_SET_UP,
     JUST_PAIRED,
+    NO_BUTTONS,
+    NOT_JOINED,
     problem_of_controller,
     problem_of_radio,
+    problem_of_waiting,
     problem_on_cable,
     state_of_pairing,
 )
@@ -56,7 +66,7 @@ _STEPS = {
     "PasskeyRequired": "number",
     "PinRequired": "pin",
 }
-# The seconds after a pairing in which a device may still lack its input nodes.
+# The seconds for which the page asks for patience while a device gets its input nodes or its loan.
 SET_UP_WITHIN = 15.0
 
 
@@ -146,17 +156,20 @@ class Controller:
         return bool(self.users) or self.part.role is Role.PLAYING
 
     @classmethod
-    def all_of(cls, items: Iterable[Object], now: float) -> list[Controller]:
+    def all_of(
+        cls, items: Iterable[Object], now: float, has_radio: Callable[[str], bool] = lambda _: True
+    ) -> list[Controller]:
         """Return the values to show for all Peripherals, and mark each alias that is not unique.
 
-        Names are compared across all radios, because a claim selects by name on all radios.
+        Names are compared across all radios, because a claim selects by name on all radios. A
+        problem names other controllers only if `has_radio` is true for their radio.
         """
         items = list(items)
         known = [cls.of(item, now) for item in items]
+        parsed = [Peripheral.parse(item) for item in items]
+        on_page = [device for device in parsed if has_radio(name_of(device.radio))]
         candidates = {
-            candidate.name
-            for vacancy in vacancies([Peripheral.parse(item) for item in items])
-            for candidate in vacancy.candidates
+            candidate.name for vacancy in vacancies(parsed) for candidate in vacancy.candidates
         }
         count = Counter(folded(controller.label) for controller in known)
         return [
@@ -164,8 +177,9 @@ class Controller:
                 controller,
                 is_name_taken=count[folded(controller.alias)] > 1,
                 can_replace_first_player=controller.name in candidates,
+                problem=_waiting(device, on_page) or controller.problem,
             )
-            for controller in known
+            for controller, device in zip(known, parsed, strict=True)
         ]
 
     @classmethod
@@ -177,15 +191,17 @@ class Controller:
         seen = known.last_connected_at
         look = "attention" if known.advice or known.is_deleted else "quiet"
         part = part_of(known)
+        if part.role is Role.PENDING and _has_lasted(known.guest, now):
+            part = Part(Role.REFUSED, message=NOT_JOINED)
         workloads = tuple(user.partition("/")[2] for user in part.programs)
         names = workloads if known.pods or known.guest_pods else part.claims
         is_unavailable = known.advice or known.is_deleted or known.belongs_to_node
-        problem = _problem(known)
+        problem = _problem(known, now)
         created = item["metadata"].get("creationTimestamp")
         is_new = bool(created) and now - _seconds(created) < SET_UP_WITHIN
         if is_new and problem == problem_of_controller("NoInputNode"):
             problem = JUST_PAIRED
-        state = known.state
+        state = "waiting" if known.shown.reason == "DevicesInUse" else known.state
         if problem in (JUST_PAIRED, BEING_SET_UP):
             state = "being set up"
             look = "quiet"
@@ -208,7 +224,7 @@ class Controller:
             own_name=known.own_name,
             player=known.player,
             is_free=bool(known.inputs) and not (known.claims or is_unavailable),
-            can_switch_off=known.state == "connected" and not known.is_shared,
+            can_switch_off=_can_switch_off(known),
             is_connected_by_cable=known.is_connected_by_cable,
             belongs_to_node=known.belongs_to_node,
             reserved_for=known.reserved_for,
@@ -238,7 +254,34 @@ def _why_player_stays(known: Peripheral) -> str:
     return "To change its number, switch the controller on."
 
 
-def _problem(known: Peripheral) -> str:
+def _has_lasted(condition: Condition, now: float) -> bool:
+    """Return whether a condition has had its status for longer than `SET_UP_WITHIN`."""
+    return bool(condition.since) and now - _seconds(condition.since) >= SET_UP_WITHIN
+
+
+def _can_switch_off(known: Peripheral) -> bool:
+    """Return whether a device is connected by radio, and is not being disconnected anyway."""
+    is_leaving = known.is_blocked or known.is_deleted
+    is_on_air = known.connected.status == "True" and known.connected.reason == "Connected"
+    return is_on_air and not (is_leaving or known.is_shared)
+
+
+def _waiting(known: Peripheral, on_page: Iterable[Peripheral]) -> str:
+    """Return which controllers to switch off if a device waits for them, or else ""."""
+    if known.shown.reason != "DevicesInUse":
+        return ""
+    names = (
+        other.label
+        for other in on_page
+        if other.node == known.node
+        and other.connected.status == "True"
+        and not other.is_connected_by_cable
+        and (other.claims or other.guest_claim)
+    )
+    return problem_of_waiting(sorted(names))
+
+
+def _problem(known: Peripheral, now: float) -> str:
     is_connected = known.connected.status == "True"
     # The failure belongs to an earlier connection, unless the present one lacks its input nodes.
     is_outdated = (
@@ -250,7 +293,7 @@ def _problem(known: Peripheral) -> str:
     if known.stable.status == "False" and not is_outdated and (is_explained or not known.advice):
         return problem_of_controller(known.stable.reason)
     if is_connected and known.shown.reason == "NoInputNode":
-        return BEING_SET_UP
+        return NO_BUTTONS if _has_lasted(known.connected, now) else BEING_SET_UP
     if not known.advice:
         return ""
     if known.shown.reason == ON_USB_CABLE:
@@ -289,22 +332,25 @@ class DiscoveredDevice:
     is_taken: bool = False
     # Whether it is already paired with one of the page's radios.
     is_paired: bool = False
+    # "blocked" or "unpairing" if that state keeps it from being paired again, and otherwise empty.
+    obstacle: str = ""
 
     @classmethod
     def of(
-        cls, seen: SeenDevice, taken: Collection[str] = (), alias: str | None = None
+        cls, seen: SeenDevice, taken: Collection[str] = (), paired: Controller | None = None
     ) -> DiscoveredDevice:
         """Return the values to show for one device in `status.seen` of a PairingRequest.
 
-        `taken` contains the addresses of the devices that other requests have chosen. `alias` is
-        the alias of a device that is already paired, which can be empty, and otherwise None.
+        `taken` contains the addresses of the devices that other requests have chosen. `paired` is
+        the same device as the start page shows it, if it is already paired.
         """
         picture = next((name for word, name in _KINDS.items() if word in seen.kind), "other")
-        label = alias or seen.name or "A device without a name"
+        label = (paired.alias if paired else "") or seen.name or "A device without a name"
         kind = seen.kind.replace("-", " ")
         is_controller = picture not in ("other", "speaker") or seen.kind.startswith(_OTHER_INPUT)
-        marks = bool(seen.used_on), is_controller, seen.address in taken, alias is not None
-        return cls(seen.address, label, kind, picture, seen.signal, *marks)
+        marks = bool(seen.used_on), is_controller, seen.address in taken, paired is not None
+        obstacle = paired.state if paired and paired.state in ("blocked", "unpairing") else ""
+        return cls(seen.address, label, kind, picture, seen.signal, *marks, obstacle)
 
 
 @dataclass(frozen=True)
@@ -313,7 +359,7 @@ class Pairing:
 
     name: str
     radio: str
-    # The screen to show: opening, waiting, paired, failed, or a value of `_STEPS`.
+    # The screen to show: opening, waiting, canceling, paired, failed, or a value of `_STEPS`.
     step: str
     message: str
     # The devices that the radio has discovered.
@@ -328,6 +374,7 @@ class Pairing:
     seconds: int | None
     peripheral: str
     likely_cause: str = ""
+    is_canceled: bool = False
 
     @property
     def has_ended(self) -> bool:
@@ -340,16 +387,16 @@ class Pairing:
         item: Object,
         now: float,
         taken: Collection[str] = (),
-        aliases: Mapping[str, str] | None = None,
+        paired: Mapping[str, Controller] | None = None,
     ) -> Pairing:
         """Convert a PairingRequest into the screen, devices and passkey that the web page shows.
 
-        `taken` contains the addresses of the devices that other requests have chosen. `aliases`
-        maps the addresses of paired devices to the names that the household has given them.
+        `taken` contains the addresses of the devices that other requests have chosen. `paired`
+        contains the page's controllers by their address.
         """
         known = Request.parse(item)
         seen = tuple(
-            DiscoveredDevice.of(device, taken, (aliases or {}).get(device.address))
+            DiscoveredDevice.of(device, taken, (paired or {}).get(device.address))
             for device in known.seen
         )
         closes = known.closes_at
@@ -368,6 +415,7 @@ class Pairing:
             seconds=seconds,
             peripheral=known.peripheral,
             likely_cause=known.likely_cause,
+            is_canceled=known.is_canceled,
         )
 
 
@@ -394,6 +442,8 @@ def _step(request: Request) -> str:
         return {"": "opening", "Pending": "opening", "Paired": "paired"}.get(
             request.phase, "failed"
         )
+    if request.is_canceled and (request.reason in _STEPS or not request.is_answered):
+        return "canceling"
     if not request.is_answered:
         return "pairing"  # the user has answered, and must not be asked again
     return _STEPS.get(request.reason, "waiting")

@@ -7,11 +7,15 @@ and chooses a sentence by the reason, which is part of the operator's API.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 _ASK = "Ask the administrator."
 _ASK_IF_IT_LASTS = "If this lasts, ask the administrator."
 _PAIR_AGAIN = "Pair it again."
 _HOLD_BUTTONS = "Hold its pairing buttons until its light blinks fast."
 BEING_SET_UP = "It is connected, and its buttons are being set up. This takes a few seconds."
+NO_BUTTONS = f"It is connected, but its buttons do not work. Switch it off. {_PAIR_AGAIN}"
+NOT_JOINED = f"It has not been able to join the running game. {_ASK_IF_IT_LASTS}"
 JUST_PAIRED = "It is paired, and its buttons are being set up. This takes a few seconds."
 
 # An Adapter has these reasons, and so do the Peripherals and the PairingRequests of its radio.
@@ -59,6 +63,7 @@ _OF_CONTROLLERS = {
         "Programs get no input over its USB cable. Unplug it, or plug it into a charger instead."
         " Then press a button."
     ),
+    "PairingIncomplete": f"Its pairing was interrupted, so it does not work. {_PAIR_AGAIN}",
     "RelayUnavailable": f"Its buttons reach no program now. {_ASK_IF_IT_LASTS}",
     "SavingBond": "Its key is being saved. This takes a few seconds.",
     "TooManyDevices": f"Too many devices are paired with its computer. {_ASK}",
@@ -70,6 +75,11 @@ _REFUSED = (
 )
 _OF_PAIRINGS = {
     "AuthenticationFailed": _REFUSED,
+    "CanceledByUser": "The pairing is cancelled.",
+    "CanceledTooLate": (
+        "It was too late to cancel, because its old key had already been removed. The key comes"
+        " back when the other controllers are off. If it does not connect then, pair it again."
+    ),
     "DeviceConnected": f"It is connected, and not in pairing mode. {_HOLD_BUTTONS}",
     "DeviceNeverSeen": f"The radio did not find it in time. {_HOLD_BUTTONS}",
     "DeviceNotOwned": f"It was paired for another room or person. {_ASK}",
@@ -78,6 +88,7 @@ _OF_PAIRINGS = {
     "DiscoveryFailed": f"The radio cannot search for devices now. {_ASK_IF_IT_LASTS}",
     "NotApproved": "The time was over before a device was chosen.",
     "NotBonded": _REFUSED,
+    "NotTrusted": "It is blocked. It keeps its pairing, and works again when it is unblocked.",
     "PairingCanceled": f"The pairing was interrupted. {_HOLD_BUTTONS}",
     "PairingFailed": f"The pairing has failed. {_HOLD_BUTTONS}",
     "PairingRejected": _REFUSED,
@@ -85,7 +96,7 @@ _OF_PAIRINGS = {
     "PinRequired": "The device needs the PIN in its manual. Pair it again, and type the PIN.",
     "SavingBond": "It is paired, and its key is being saved.",
     "TooManyRequests": "Several people are pairing. Your pairing begins when one has finished.",
-    "Unpairing": "Somebody has unpaired it in the meantime.",
+    "Unpairing": "It is being unpaired, and can be paired again only after that.",
     "WindowClosed": "The time was over before it was paired.",
 }
 
@@ -98,6 +109,13 @@ def problem_of_radio(reason: str) -> str:
 def problem_of_controller(reason: str) -> str:
     """Return what the page says about a controller that needs attention for this reason."""
     return _OF_CONTROLLERS.get(reason) or problem_of_radio(reason)
+
+
+def problem_of_waiting(names: Sequence[str]) -> str:
+    """Return what the page says about a controller that waits until these others are off."""
+    if not names:
+        return _OF_RADIOS["DevicesInUse"]
+    return f"It works again when you have switched these off for a moment: {', '.join(names)}."
 
 
 def problem_on_cable(*, is_gamepad: bool, may_use_cable: bool) -> str:

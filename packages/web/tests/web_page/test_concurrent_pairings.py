@@ -3,12 +3,14 @@
 import asyncio
 
 import pytest
-from bluetooth_web.cluster import PERIPHERALS, REQUESTS
+from bluetooth_web.cluster import OWN, PERIPHERALS, REQUESTS
 from bluetooth_web.views import DiscoveredDevice
 from draplugin.kube import SECRETS
 from kubectl_bluetooth.model.objects import SeenDevice
 
-from .conftest import DEN, HEARD, OTHER_PAD, PAD, SESSION, login, request
+from harness.waiting import until
+
+from .conftest import DEN, HEARD, OTHER_PAD, PAD, SESSION, SETTINGS, login, request
 from .memory_api import CREATED
 
 
@@ -27,9 +29,18 @@ async def two(closed, api):
     return ann, ben
 
 
-async def test_nobody_sees_or_cancels_the_window_of_another_phone(two, closed):
+async def test_nobody_sees_or_cancels_the_window_of_another_phone(two, closed, api):
     assert "This pairing is closed" in (await closed.call("GET", two[1])).page
-    assert (await closed.post(f"{two[1]}/cancel")).status == 404
+    await closed.post(f"{two[1]}/cancel")
+    assert {verb for verb, *_ in api.writes} == {"create"}
+
+
+async def test_a_revoked_login_takes_only_its_own_window_with_it(two, closed, api):
+    api.put(REQUESTS, request("of-another-page", labels={OWN: "unknown"}))
+    api.remove(SECRETS, "ben", SETTINGS.namespace)
+    await until(lambda: ("delete", "PairingRequest", two[1][6:]) in api.writes, "the deletion")
+    left = {item["metadata"]["name"] for item in await api.list(REQUESTS)}
+    assert left == {two[0][6:], "of-another-page"}
 
 
 async def test_of_two_who_tap_one_pad_the_second_is_told(two, closed, api):

@@ -1,11 +1,13 @@
 """When a controller was last seen, its button to switch it off, and the icons of the page."""
 
+from datetime import datetime
+
 import pytest
 from bluetooth_web.cluster import PERIPHERALS
 from bluetooth_web.views import Controller
 from kubectl_bluetooth.model.objects import DISCONNECT
 
-from .conftest import DEN, PAD
+from .conftest import ATTIC, DEN, PAD
 from .memory_api import CREATED
 
 
@@ -113,3 +115,49 @@ def test_only_a_failed_driver_is_a_reason_to_pair_again(is_connected, reason, ha
     ).problem
     assert problem.partition(".")[0] == start.removesuffix(".")
     assert ("pair it again" in problem) is ("mode" in start)
+
+
+BEGAN = datetime.fromisoformat(CREATED).timestamp()
+
+
+@pytest.mark.parametrize(("age", "words"), [(14, "a few seconds."), (15, "Pair it again.")])
+def test_a_device_is_not_being_set_up_forever_and_can_be_switched_off(age, words):
+    item = pad(True)
+    item["status"]["conditions"][0] |= {"status": "False", "reason": "NoInputNode", "message": "."}
+    controller = Controller.of(item, BEGAN + age)
+    assert controller.problem.endswith(words)
+    assert controller.can_switch_off
+
+
+@pytest.mark.parametrize(("age", "is_waiting"), [(14, True), (15, False)])
+def test_a_loan_that_is_never_confirmed_is_not_awaited_forever(age, is_waiting):
+    item = pad(True)
+    pending = {"type": "Guest", "status": "Unknown", "lastTransitionTime": CREATED}
+    item["status"]["conditions"].append(pending)
+    controller = Controller.of(item, BEGAN + age)
+    assert controller.part.needs_no_restart is is_waiting
+    assert ("has not been able to join" in controller.about_part) is not is_waiting
+
+
+def test_a_device_that_waits_for_others_names_those_on_the_page_that_have_to_be_off():
+    def other(alias, is_on=True, **status):
+        item = pad(is_on, alias=alias)
+        item["status"] |= status
+        return item
+
+    remote = pad(False)
+    remote["status"]["conditions"][0] |= {
+        "status": "False",
+        "reason": "DevicesInUse",
+        "message": ".",
+    }
+    others = [
+        other("Player", claims=["a/b"]),
+        other("Guest", guest={"claim": "a/b"}),
+        other("Free"),
+        other("Asleep", False, claims=["a/b"]),
+        other("On another node", claims=["a/b"], node="attic"),
+        other("Of a neighbour", claims=["a/b"], adapter=ATTIC),
+    ]
+    waiting, *_ = Controller.all_of([remote, *others], 0, DEN.__eq__)
+    assert (waiting.state, waiting.problem.partition(": ")[2]) == ("waiting", "Guest, Player.")

@@ -123,3 +123,11 @@ async def test_a_login_without_tls_works_beside_a_cookie_from_the_time_with_it(i
     cookie = (await log_in(browser)).cookies["bluetooth-login-plain"]
     headers = {"Cookie": f"{cookie.key}={cookie.value}"}
     assert (await browser.post("/logout", headers=headers)).status == 303
+
+
+async def test_a_new_invitation_ends_the_earlier_login_of_its_browser(invited, browser, api):
+    form = {"code": CODE, "nonce": "n" * 32}
+    session = (await browser.post("/session", **form)).cookies["bluetooth-login"].value
+    await browser.post("/session", session=session, **form)  # the same form is sent again
+    assert [item["metadata"]["name"] for item in await api.list(SECRETS)] == ["ben"]
+    assert (await browser.call("GET", "/", session=session)).status == 200

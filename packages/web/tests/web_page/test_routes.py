@@ -2,6 +2,7 @@
 
 import pytest
 from bluetooth_web.cluster import ADAPTERS, OWN, PERIPHERALS, REQUESTS
+from kubectl_bluetooth.model.objects import address_of
 
 from .conftest import ATTIC, DEN, HEARD, OTHER_PAD, PAD, request
 
@@ -15,6 +16,7 @@ CONTROLLER = f"/controllers/{PAD}"
         ("unblock", {}, {"alias": "old", "trusted": True}),
         ("name", {"alias": " Player 1 "}, {"alias": "Player 1"}),
         ("name", {"alias": "é" * 124}, {"alias": "é" * 124}),
+        ("name", {"alias": "🎮"}, {"alias": "🎮"}),
         ("name", {"alias": ""}, {}),
         ("name", {"alias": "a", "trusted": "true"}, {"alias": "a"}),
     ],
@@ -67,12 +69,13 @@ OTHERS = ("other-radio", "by-kubectl", "other-household")
     ("path", "form", "status"),
     [
         *((f"/controllers/{OTHER_PAD}/{it}", {}, 404) for it in ("name", "block", "unblock", "unpair")),
-        *((f"/pair/{name}/{it}", {"value": "1"}, 404) for name in OTHERS for it in ("confirm", "cancel")),
+        *((f"/pair/{name}/confirm", {"value": "1"}, 404) for name in OTHERS),
+        *((f"/pair/{name}/cancel", {}, 303) for name in OTHERS),
         ("/pair", {"radio": ATTIC}, 404),
         ("/pair", {"radio": "*"}, 404),
         ("/pair/own/device", {"value": "A0:00:00:00:00:01"}, 400),
         *(("/pair/own/confirm", {"value": it}, 400) for it in ("", "12a", "1" * 17, "١٢٣")),
-        *((f"{CONTROLLER}/name", {"alias": it}, 400) for it in ("a\nb", "a\x7f", "é" * 124 + "a")),
+        *((f"{CONTROLLER}/name", {"alias": it}, 400) for it in ("a\nb", "a\x7f", "é" * 124 + "a", "\u200b", "\u3164 \u200d")),
     ],
 )  # fmt: skip
 async def test_what_is_refused_changes_nothing(neighbours, browser, api, path, form, status):
@@ -129,9 +132,67 @@ async def test_an_open_window_takes_one_device_and_its_number(
     assert (await api.get(REQUESTS, "own", "home"))["spec"] == expected
 
 
-async def test_cancelling_deletes_the_request(browser, api):
-    await browser.post("/pair/own/cancel")
-    assert api.writes == [("delete", "PairingRequest", "own")]
+async def test_cancelling_deletes_a_request_that_cannot_have_paired_even_with_two_taps(
+    browser, api
+):
+    for _ in range(2):
+        assert (await browser.post("/pair/own/cancel")).headers["Location"] == "/"
+    assert [verb for verb, *_ in api.writes] == ["patch", "delete"]
+
+
+@pytest.mark.parametrize(
+    ("phase", "reason", "words"),
+    [
+        ("Open", "PasskeyShown", "Cancelling"),
+        ("Open", "AdapterRemoved", "The radio is not plugged in."),
+        ("Failed", "CanceledByUser", "Nothing was paired"),
+        ("Failed", "CanceledTooLate", "It was too late to cancel, because its old key"),
+        ("Paired", "Paired", "It was too late to cancel."),
+    ],
+)
+async def test_cancelling_an_approved_pairing_shows_the_answer_of_the_operator(
+    closed, api, phase, reason, words
+):
+    pairing = request("own", phase=phase, device=HEARD)
+    approved = {"type": "Pairing", "status": str(phase == "Open")}
+    conditions = [approved, {"type": "Complete", "reason": reason}]
+    pairing["status"] |= {"conditions": conditions, "peripheral": PAD}
+    api.put(REQUESTS, pairing)
+    browser = await closed.open()
+    assert (await browser.post("/pair/own/cancel")).headers["Location"] == "/pair/own"
+    assert (await api.get(REQUESTS, "own", "home"))["spec"]["cancel"] is True
+    page = (await browser.call("GET", "/pair/own")).page
+    assert words in page
+    assert (f"{CONTROLLER}/unpair" in page) is (phase == "Paired")
+
+
+@pytest.mark.parametrize(
+    ("metadata", "spec", "words"),
+    [
+        ({}, {"trusted": False}, "It is blocked."),
+        ({"deletionTimestamp": "now"}, {}, "It is being unpaired."),
+    ],
+)
+async def test_the_list_leads_to_the_page_of_a_pad_that_cannot_be_paired(
+    closed, api, metadata, spec, words
+):
+    address = address_of(PAD)
+    known = await api.get(PERIPHERALS, PAD)
+    api.put(PERIPHERALS, known | {"metadata": known["metadata"] | metadata, "spec": spec})
+    pairing = request("own")
+    conditions = [{"type": "Complete", "reason": "WindowOpen"}]
+    pairing["status"] |= {"conditions": conditions, "seen": [{"address": address}]}
+    api.put(REQUESTS, pairing)
+    browser = await closed.open()
+    assert words in (await browser.call("GET", "/pair/own")).page
+    answer = await browser.post("/pair/own/device", value=address)
+    assert (answer.headers["Location"], api.writes) == (CONTROLLER, [])
+
+
+async def test_a_refused_name_stays_in_its_form(browser):
+    name = "<b>" + "é" * 124
+    page = (await browser.post(f"{CONTROLLER}/name", alias=name)).page
+    assert f'name="alias" value="&lt;b&gt;{name[3:]}"' in page
 
 
 @pytest.mark.parametrize("unused", [False, True])

@@ -32,7 +32,7 @@ def shown(template, **values):
         ("Open", "PasskeyRequired", PAD, "The number that it shows"),
         ("Open", "PinRequired", PAD, "The PIN in its manual"),
         ("Open", "AReasonOfALaterRelease", PAD, "(AReasonOfALaterRelease). Ask the administrator."),
-        ("Paired", "Paired", PAD, "is paired"),
+        ("Paired", "Paired", PAD, "is no longer paired"),
         ("Expired", "WindowClosed", PAD, "The time was over before it was paired.</p>"),
         ("Failed", "PinRequired", PAD, "Pair it again, and type the PIN.</p>"),
     ],

@@ -3,17 +3,21 @@
 from __future__ import annotations
 
 import re
+import unicodedata
 from typing import Any
 
 from aiohttp import web
 from kubectl_bluetooth.model.objects import DISCONNECT, Peripheral
+from kubectl_bluetooth.model.text import readable
 
 from ..cluster import PERIPHERALS
-from ..pages import CLUSTER, Refusal, page
+from ..pages import CLUSTER, page
 from ..programs import PROGRAMS
 from .common import field, go, named, require, routes, show, visible
 
 _ALIAS_BYTES = 248
+# Characters that look like spaces, although Unicode classes them as letters or symbols.
+_BLANKS = "\u115f\u1160\u2800\u3164\uffa0"
 
 
 def _action(request: web.Request) -> str:
@@ -43,14 +47,15 @@ async def _rename(request: web.Request) -> web.Response:
     """Set a controller's alias from the submitted form, and redirect the browser.
 
     If a workload selects the controller by its old name, a page first asks the user to confirm.
-    Raises Refusal if the alias is too long or contains control characters.
+    If the alias is not possible, the form is shown again with the reason.
     """
     controller = named(request, "controllers")
     alias = await field(request, "alias")
     name = controller.name
-    if len(alias.encode(errors="replace")) > _ALIAS_BYTES or re.search("[\x00-\x1f\x7f]", alias):
-        text = "Choose a shorter one, in one line."
-        raise Refusal(400, "This name is not possible", text, back=f"/controllers/{name}")
+    is_new = await field(request, "new")
+    if fault := _fault_of(alias):
+        form = {"name": name, "alias": readable(alias), "fault": fault, "is_new": is_new}
+        return page(request, "other_name", form, 400)
     programs = (await request.app[PROGRAMS].read()).values()
     affected = [
         program.name
@@ -64,10 +69,19 @@ async def _rename(request: web.Request) -> web.Response:
     # The controller's own page warns if the name is taken, and says how a program gets the
     # controller. Go there if the user needs either.
     known = visible(request)
-    is_new = await field(request, "new")
     is_taken = name in known["controllers"] and known["controllers"][name].is_name_taken
     has_more = is_taken or is_new or affected
     return go(f"/controllers/{name}" if has_more else "/")
+
+
+def _fault_of(alias: str) -> str:
+    """Return what to do instead if a name cannot be stored or would be invisible, or else ""."""
+    if len(alias.encode(errors="replace")) > _ALIAS_BYTES or re.search("[\x00-\x1f\x7f]", alias):
+        return "Choose a shorter one, in one line."
+    # Unicode's categories C, M and Z are controls, combining marks and spaces.
+    if alias and all(unicodedata.category(sign)[0] in "CMZ" or sign in _BLANKS for sign in alias):
+        return "It would be invisible. Choose one with letters or digits."
+    return ""
 
 
 @routes.get("/controllers/{name}/{action:block|unpair|switch-off}")

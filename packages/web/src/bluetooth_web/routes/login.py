@@ -6,6 +6,7 @@ import secrets
 
 from aiohttp import web
 from draplugin.kube import SECRETS
+from kubectl_bluetooth.model.login_secret import SESSION
 
 from .. import invitation_exchange
 from ..middleware import COOKIE, PLAIN_COOKIE, login_of
@@ -30,12 +31,17 @@ async def _login_page(request: web.Request) -> web.Response:
 async def _log_in(request: web.Request) -> web.Response:
     code = await field(request, "code")
     nonce = await field(request, "nonce")
-    session = await invitation_exchange.exchange(request.app[CLUSTER], code, nonce)
-    if session is None and login_of(request):
+    cluster = request.app[CLUSTER]
+    earlier = login_of(request)
+    session = await invitation_exchange.exchange(cluster, code, nonce)
+    if session is None and earlier:
         return go("/")
     if session is None:
         text = "An invitation works once, and for ten minutes."
         raise Refusal(401, "This invitation is used up", text)
+    # The browser forgets its earlier login, which must not stay valid.
+    if earlier and not invitation_exchange.find([earlier], SESSION, session):
+        await cluster.api.delete(SECRETS, earlier["metadata"]["name"], cluster.settings.namespace)
     response = go("/")
     is_secure = is_encrypted(request)
     for name in (COOKIE,) if is_secure else (COOKIE, PLAIN_COOKIE):

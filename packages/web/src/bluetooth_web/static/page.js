@@ -5,11 +5,12 @@ import { guarded, merge } from "./rows.js";
 const byId = (id) => document.getElementById(id);
 
 function readInvitation() {
-  // The code is in the URL's fragment, which no server or proxy sees. Remove it from the browser's
-  // history too.
+  // The code is in the URL's fragment, which no server or proxy sees. It stays there for a reload,
+  // and leaves the browser's history when it is used.
   const code = location.hash.slice(1);
-  if (code || location.search) history.replaceState(null, "", location.pathname);
-  if (!code || !byId("code")) return;
+  const forget = () => history.replaceState(null, "", location.pathname);
+  if (!code || !byId("code")) return forget();
+  byId("invited").onsubmit = forget;
   byId("code").value = code;
   byId("invited").hidden = !byId("known").hidden;
   byId("uninvited").hidden = true;

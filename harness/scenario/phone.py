@@ -22,7 +22,7 @@ from draplugin.kube import PODS, Api
 from harness.scenario.waiting import until
 
 _PORT = 9222
-_WIDTH = 390
+_WIDTH = 360
 _SECONDS = 240.0
 _ANSWER_SECONDS = 30.0
 # A finger needs so many seconds to reach a button. The page ignores a tap on one that just moved.
@@ -36,6 +36,12 @@ _FIND = """(() => {
   const box = found.getBoundingClientRect();
   return { x: box.x + box.width / 2, y: box.y + box.height / 2 };
 })()"""
+
+# Returns the texts that do not fit into their boxes. Only the name of a device may be shortened.
+CUT_OFF = """[...document.querySelectorAll("main *:not(.name, .name *, input, svg, svg *)")]
+  .filter((it) => it.checkVisibility() && it.clientWidth && (it.scrollWidth > it.clientWidth + 1
+    || it.matches(".card") && it.scrollHeight > it.clientHeight + 1))
+  .map((it) => it.innerText)"""
 
 
 class Phone:
@@ -62,6 +68,8 @@ class Phone:
         text = await until(pattern, look, matches, logs=self._logs, seconds=_SECONDS)
         width = await self._evaluate("document.documentElement.scrollWidth")
         assert width <= _WIDTH, f"the page is {width} pixels wide"
+        cut_off = await self._evaluate(CUT_OFF)
+        assert not cut_off, f"these texts are cut off: {cut_off}"
         picture = await self.call("Page.captureScreenshot")
         name = f"phone-{next(self._numbers):04}.png"
         if picture:

@@ -13,13 +13,14 @@ from urllib.parse import urlsplit
 import aiohttp
 import pytest
 import pytest_asyncio
-from bluetooth_operator.kinds.resources import PERIPHERALS
+from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
 from kubectl_bluetooth.model.login_secret import CERTIFICATE
 
-from harness.bluetooth.controllers import Keyboard
+from harness.bluetooth.controllers import DualSense, Keyboard, OldKeyboard
 from harness.cluster.components import KUBERNETES_SERVICE
 from harness.scenario import web
-from harness.scenario.scenario import REMOTE
+from harness.scenario.phone import phone as browser
+from harness.scenario.scenario import DUALSENSE, REMOTE, condition
 
 pytestmark = [
     pytest.mark.cluster,
@@ -31,7 +32,7 @@ OWN = ("-n", "bluetooth-web")
 
 @pytest.fixture(scope="module")
 def url(node_in_guest, adapter, tmp_path_factory):
-    yield from page_with("unpair", node_in_guest, adapter, tmp_path_factory)
+    yield from page_with("block,unpair", node_in_guest, adapter, tmp_path_factory)
 
 
 def page_with(allowed, node, adapter, tmp_path_factory):
@@ -108,3 +109,83 @@ async def test_a_household_pairs_switches_off_and_unpairs(phone, stage, the_game
         await phone.sees(path, "(?s)>Disconnected<.*Last seen")
         await phone.post(f"{path}/unpair")
         await device.wait_until_gone("it is unpaired", PERIPHERALS, path.rpartition("/")[2])
+
+
+@pytest_asyncio.fixture(scope="module", loop_scope="module")
+async def chromium(url, client, node_in_guest, large_programs_image, product):
+    node = node_in_guest
+    link = await asyncio.to_thread(web.invite, node.kubeconfig, "Ben", url, node.folders.binaries)
+    async with browser(client, "default", large_programs_image, product.logs) as made:
+        await made.open(link)
+        await made.tap("Log in")
+        yield made
+
+
+async def find_on_the_page(chromium, device):
+    await chromium.tap("Controllers")
+    await chromium.tap("Pair a controller")
+    await chromium.sees("The radio listens for")
+    await device.controller.advertise()
+
+
+@pytest.mark.parametrize(
+    ("keyboard", "name"),
+    [
+        (partial(Keyboard, passkey=True, identity="F0:F1:F2:F3:F4:03"), "Keyboard"),
+        (OldKeyboard, "Old Keyboard"),
+    ],
+    ids=["passkey", "PIN"],
+)
+async def test_a_keyboard_works_after_a_wrong_number(chromium, stage, keyboard, name):
+    async def shown(pattern):
+        return re.search(r"\d{6}", await chromium.sees(rf"Type this on.*{pattern}\d{{6}}"))[0]
+
+    device = await stage.controller(f"mistyped {name}", keyboard, REMOTE)
+    await find_on_the_page(chromium, device)
+    await chromium.tap(name)
+    await device.controller.type(f"{(int(await shown('')) + 1) % 10**6:06}")
+    if isinstance(device.controller, Keyboard):  # the connection has ended its advertising
+        await device.controller.wait_connected(False)
+        await device.controller.advertise()
+    await device.controller.type(await shown("The last number was wrong.*"))
+    await chromium.sees("is paired")
+    await device.controller.wait_usable()
+    await chromium.tap("Done")
+    await chromium.sees(r"Connected\s.*Used by")
+    await device.unpair()
+
+
+async def test_a_blocked_gamepad_keeps_its_key_when_somebody_tries_to_pair_it_again(
+    chromium, stage
+):
+    pad = await stage.controller("lost pad", DualSense, DUALSENSE)
+    await find_on_the_page(chromium, pad)
+    await chromium.tap("DualSense")
+    await chromium.sees("is paired")
+    await chromium.tap("Done")
+    await chromium.sees(r"Connected\s.*Used by")
+    await chromium.tap("Lost it? Block it")
+    await chromium.tap("Block")
+    await pad.controller.wait_connected(False)
+
+    await find_on_the_page(chromium, pad)
+    await chromium.sees("It is blocked")
+    metadata = {"name": "by-hand", "namespace": "default"}
+    spec = {"adapter": pad.adapter, "device": pad.address}
+    await pad.api.apply(PAIRINGREQUESTS, {"metadata": metadata, "spec": spec})
+    await pad.wait_for(
+        "the refusal",
+        PAIRINGREQUESTS,
+        "by-hand",
+        lambda found: condition(found, "Complete").get("reason") == "NotTrusted",
+        "default",
+    )
+    await chromium.tap("DualSense")
+    await chromium.tap("Unblock")
+    await chromium.tap("Continue pairing")
+    await chromium.tap("Cancel")
+    await chromium.sees(r"DualSense[^\n]*\s+Disconnected")
+    await pad.wake()
+    await chromium.sees(r"DualSense[^\n]*\s+Connected")
+    await pad.unpair()
+    await pad.api.delete(PAIRINGREQUESTS, "by-hand", "default")

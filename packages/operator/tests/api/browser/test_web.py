@@ -20,6 +20,7 @@ from draplugin.kube import Unavailable
 
 from harness.cluster.plugin import new_namespace
 from harness.scenario import web
+from harness.scenario.phone import CUT_OFF
 
 from ..conftest import KEYBOARD, PAD, RADIO
 from ..test_operator import DEVICE
@@ -53,13 +54,14 @@ class Phone:
         from axe_playwright_python.async_playwright import Axe
 
         await self.sees(text)
-        for width, scheme in ((1280, "dark"), (1280, "light"), (390, "dark"), (390, "light")):
+        for width, scheme in ((1280, "dark"), (1280, "light"), (360, "dark"), (360, "light")):
             await self.page.set_viewport_size({"width": width, "height": 760})
             await self.page.emulate_media(color_scheme=scheme)
-            if width == 390 or scheme == "light":
+            if width == 360 or scheme == "light":
                 result = await Axe().run(self.page)
                 assert not result.violations_count, f"{name}: {result.generate_report()}"
             assert await self.page.evaluate("document.documentElement.scrollWidth") <= width
+            assert await self.page.evaluate(CUT_OFF) == [], name
             if folder := os.environ.get("SCREENSHOTS"):
                 await self.page.screenshot(path=Path(folder, f"{name}-{width}-{scheme}.png"))
 
@@ -93,6 +95,7 @@ async def page_of(system, logins, port=0):
 async def log_in(phone, api, logins, url):
     link = await asyncio.to_thread(web.plugin, api, "invite", "Anna", "--url", url, "-n", logins)
     await phone.page.goto(link)
+    await phone.page.reload()
     await phone.screen("invited", "You are invited")
     await phone.press("Log in")
     await phone.sees("Your controllers")
@@ -181,6 +184,49 @@ async def test_a_household_from_the_invitation_to_its_end(system, phone, api, lo
         await phone.sees("You need an invitation")
 
 
+async def test_a_wrong_passkey_a_late_cancel_and_a_blocked_device(system, phone, api, logins):
+    path = DEVICE.replace(PAD.path_segment, KEYBOARD.path_segment)
+    keyboard = Peer(KEYBOARD, "Keys", 0x002540, outcomes=["silent", "silent"])
+    system.bluez.peers.append(keyboard)
+    system.start()
+    await system.ready()
+    async with page_of(system, logins) as url:
+        await log_in(phone, api, logins, url)
+        await phone.press("Pair a controller")
+        await phone.press("Keys")
+        for number, text in ((125930, "The number lasts for 30 seconds"), (605355, "was wrong")):
+            await system.bluez_property(path, "Connected", True)
+            await system.bluez.call_agent(path, "DisplayPasskey", "uq", number, 0)
+            await phone.sees(str(number))
+            await phone.screen(f"passkey-{number}", text)
+            await phone.sees("The radio listens for", is_there=False)
+        await phone.press("Cancel")
+        await phone.sees("The pairing is cancelled.")
+        assert await system.api.list(PERIPHERALS) == []
+
+        # The request stays open until the files of the bond are written.
+        keyboard.outcomes = []
+        await phone.press("Try again")
+        await phone.press("Keys")
+        await system.bluez_property(path, "Bonded", True)
+        await phone.press("Cancel")
+        await phone.page.locator("#cancel").wait_for(state="detached")
+        system.write_bond(KEYBOARD)
+        await phone.screen("too-late", "It was too late to cancel.")
+        await phone.press("Done")
+
+        await phone.press("Lost it? Block it")
+        await phone.press("Block")
+        await system.bluez_property(path, "Blocked", True)
+        system.bluez.disconnect_device(path)
+        await phone.press("Pair a controller")
+        await phone.screen("blocked-row", "It is blocked.")
+        await phone.press("Keys")
+        await phone.press("Unblock")
+        await system.bluez_property(path, "Blocked", False)
+        assert [call.member for call in system.bluez.calls].count("Pair") == 2
+
+
 async def test_it_says_what_does_not_answer_and_recovers(system, phone, api, logins, monkeypatch):
     system.start()
     await system.ready()
@@ -216,13 +262,13 @@ async def test_it_says_what_does_not_answer_and_recovers(system, phone, api, log
         await phone.press("Gamepad")
         await phone.screen("rejected", "It has refused the pairing")
         await phone.press("Cancel")
+        await phone.sees("The pairing is cancelled.")
 
         # As the page makes it, but with the shortest window.
         labels = {OWN: request["metadata"]["labels"][OWN]}
         metadata = {"name": "short", "namespace": system.namespace, "labels": labels}
         spec = {"adapter": RADIO.dashes, "windowSeconds": 15}
         short = {**request, "metadata": metadata, "spec": spec}
-        await phone.sees("Your controllers")
         await system.api.create(PAIRINGREQUESTS, short)
         await phone.page.goto(f"{url}/pair/short")
         await phone.screen("expired", "Nothing was paired")

@@ -340,6 +340,14 @@ spec:
                 - message: adapter cannot be changed; create another PairingRequest
                     for the other adapter
                   rule: self == oldSelf
+              cancel:
+                description: 'Set this field to true to end the pairing. If no key
+                  has changed yet, nothing is paired, and the request fails with the
+                  reason CanceledByUser. Once the device''s earlier key is gone or
+                  its new key exists, it is too late: the request becomes Paired,
+                  or fails with the reason CanceledTooLate. Deleting the request also
+                  ends the pairing, but does not tell you how far it was.'
+                type: boolean
               confirm:
                 description: Your answer if status.message asks for a number. Most
                   devices do not need one. If the device shows the same number as

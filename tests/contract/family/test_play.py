@@ -128,7 +128,7 @@ async def test_from_the_film_to_the_game_and_back(
     await game.presses(red, 2)
     await game.helm("upgrade", "kodi", tmp_path)
     await phone.tap("Controllers")
-    await phone.sees(r"kodi\s+Not ready")
+    await phone.sees(r"kodi\s+Starting")
 
     await pair_on_the_page(phone, friend)
     await join_by_restart(phone, game, blue, red, friend)

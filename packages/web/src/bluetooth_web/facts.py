@@ -20,12 +20,14 @@ from draplugin.kube import (
     Resource,
 )
 from kubectl_bluetooth.model.kinds.claims import Template
+from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
 from kubectl_bluetooth.model.objects import GROUP
 from kubectl_bluetooth.model.workloads import BEFORE, LABEL, RESTARTER, Workload
 
 from .cluster import Cluster
 from .listing import Listing, without_version
 from .service_account_check import is_allowed
+from .states import History
 
 # The field managers of a workload show which tool applies it.
 KINDS = {
@@ -76,6 +78,8 @@ class Reader:
         self._watchable: set[Workload] = set()
         # Whether a DeviceTaintRule without a selector taints every device, as before 1.37.
         self._taints_by_default = False
+        #: What has become of each workload that the page may read.
+        self.histories: dict[Workload, History] = {}
 
     async def read(self, *, everything: bool) -> None:
         """Read everything, or only what no watch keeps up to date. Raises ApiError."""
@@ -94,6 +98,7 @@ class Reader:
         named = set(filter(None, map(_workload_of, self._templates.items)))
         for workload in self._workloads.keys() - named:
             self._rights.pop(workload, None)
+            self.histories.pop(workload, None)
             await self._workloads.pop(workload).watch(is_allowed=False)
             self._cluster.notify()
         await _all(self._read_workload(workload, everything=everything) for workload in named)
@@ -156,7 +161,12 @@ class Reader:
         namespace, kind, name = workload
         if workload not in self._workloads:
             self._workloads[workload] = Listing(
-                self._cluster, self.restarter, KINDS[kind], namespace, name=name
+                self._cluster,
+                self.restarter,
+                KINDS[kind],
+                namespace,
+                name=name,
+                on_change=self._note,
             )
         listing = self._workloads[workload]
         # No watch reports a new right, so the page asks again while one is missing.
@@ -178,6 +188,14 @@ class Reader:
             self._rights[workload] = rights
             self._cluster.notify()
         await listing.watch(is_allowed=workload in self._watchable)
+
+    def _note(self, changed: Object) -> None:
+        item = WorkloadObject.parse(changed)
+        now = self._cluster.clock()
+        known = self.histories.get(item.workload)
+        self.histories[item.workload] = (
+            known.after(item, now) if known else History.first(item, now)
+        )
 
     async def _may(self, verb: str, workload: Workload, subresource: str = "") -> bool:
         """Ask the API server whether the page may make a request for a workload."""

@@ -24,6 +24,7 @@ class Listing:
     """The objects of one kind that match some selectors, or the single object `name`.
 
     `keep` reduces an object to the fields that matter. A change of another field notifies nobody.
+    `on_change` is called with each object after every change.
     """
 
     def __init__(
@@ -37,6 +38,7 @@ class Listing:
         labels: str = "",
         fields: str = "",
         keep: Callable[[Object], Object] = lambda item: item,
+        on_change: Callable[[Object], None] = lambda _: None,
     ) -> None:
         self.resource = resource
         #: The objects. The sequence is replaced only if its content has changed.
@@ -47,6 +49,7 @@ class Listing:
         self._namespace = namespace
         self._name = name
         self._keep = keep
+        self._on_change = on_change
         if name:
             fields = f"metadata.name={name}"
         selectors = (("labelSelector", labels), ("fieldSelector", fields))
@@ -116,6 +119,8 @@ class Listing:
         items = sorted(map(without_version, found), key=_key)
         if items != self.items:
             self.items = items
+            for item in items:
+                self._on_change(item)
             self._cluster.notify()
 
 

@@ -14,7 +14,6 @@ from kubectl_bluetooth.model.forecast.forecast import Forecast, forecast
 from kubectl_bluetooth.model.forecast.guests import is_undecided, would_keep_room
 from kubectl_bluetooth.model.forecast.matching import wants
 from kubectl_bluetooth.model.forecast.turn import (
-    Restart,
     Turn,
     refusal,
     restart_command,
@@ -27,6 +26,7 @@ from kubectl_bluetooth.model.snapshot import Snapshot
 from kubectl_bluetooth.model.workloads import Workload
 
 from .programs import Program, key_of
+from .states import State
 from .views import Controller
 
 # What the page says for each cause of a `Refusal`.
@@ -66,7 +66,7 @@ class Offer:
 
         def handed_over(workload: Workload) -> list[Controller]:
             share = self.turn.outcome.holders.get(workload, ())
-            gets = self.turn.outcome.controllers if self._starts else ()
+            gets = self.turn.outcome.controllers if self.turn.starts else ()
             return [shown[found.name] for found in share if found in gets and found.name in shown]
 
         return [(workload.name, handed_over(workload)) for workload in self.turn.stopped_others]
@@ -84,7 +84,7 @@ class Offer:
     @property
     def restarts(self) -> bool:
         """Whether the steps end the pod of the program itself."""
-        return self.turn.ends_a_program and self.program.known.replicas > 0 and self._starts
+        return self.turn.ends_a_program and self.program.known.replicas > 0 and self.turn.starts
 
     @property
     def consent(self) -> str:
@@ -99,16 +99,21 @@ class Offer:
             return self.program.workload.switch
         return restart_command(self.program.known)
 
-    @property
-    def _starts(self) -> bool:
-        workload = self.program.workload
-        return workload in self.turn.scaled or Restart(workload) in self.turn.moves
 
+def play_offer(
+    program: Program, shown: Mapping[str, Controller], instead_of: Program | None = None
+) -> Offer:
+    """Return the steps that let a program play now. `shown` are the controllers of the page.
 
-def play_offer(program: Program, shown: Mapping[str, Controller]) -> Offer:
-    """Return the steps that let a program play now. `shown` are the controllers of the page."""
-    found = program.forecast()
+    The steps also close the program `instead_of`, if it has replaced this program.
+    """
+    if instead_of and instead_of.known.replicas and program.key in instead_of.status.way_back:
+        found = forecast(program.objects, program.known, replacing=[instead_of.workload])
+    else:
+        found = program.forecast()
     turn = to_play(program.objects, found, may_patch=program.may_restart)
+    if program.known.replicas and program.state is not State.RUNNING and not turn.stopped_others:
+        turn = replace(turn, moves=[])  # its next pod would do no better
     if found.obstacle is not None:
         return _with_cause(Offer(program, turn), list(shown.values()))
     return _offer(program, found, turn)
@@ -122,10 +127,13 @@ def restart_offer(program: Program, controller: Controller) -> Offer | None:
         return None
     if controller.part.needs_no_restart or may_yet_join([program], controller):
         return None
+    # Even the pod of a failed program keeps a controller from being unpaired.
+    is_releasing = program.state is State.FAILED and controller.state == "unpairing"
+    if not (program.state is State.RUNNING or is_releasing):
+        return None
     # The page says to switch a free controller on.
     found = program.forecast(controller.name if controller.is_free else "")
-    runs = program.known.replicas if program.known.item is not None else found.has
-    if not runs or not found.is_helped_by_restart(controller.name):
+    if not found.is_helped_by_restart(controller.name):
         return None
     return _offer(program, found, to_restart(program.objects, found, may_patch=program.may_restart))
 
@@ -133,6 +141,11 @@ def restart_offer(program: Program, controller: Controller) -> Offer | None:
 def restart_offers(programs: Iterable[Program], controller: Controller) -> list[Offer]:
     """Return the restarts that help with a controller, including those that the page refuses."""
     return list(filter(None, (restart_offer(program, controller) for program in programs)))
+
+
+def concerned(programs: Iterable[Program], controller: Controller) -> list[Program]:
+    """Return the programs whose state the page of a controller shows."""
+    return [program for program in programs if program.concerns(controller)]
 
 
 def may_yet_join(programs: Iterable[Program], controller: Controller) -> bool:
@@ -165,13 +178,18 @@ def players_of(programs: Iterable[Program], controller: Controller) -> list[Prog
         return found.obstacle is None and controller.name in gets
 
     def needs_play(program: Program) -> bool:
-        is_pending = program.known.replicas and may_yet_join([program], controller)
-        return not (program.hosts(controller) or is_pending)
+        if program.state is State.STARTING or program.hosts(controller):
+            return False
+        if not program.known.replicas:
+            return True
+        return not may_yet_join([program], controller) and bool(play_offer(program, {}).turn.moves)
 
+    if not controller.is_free or controller.part.needs_no_restart:
+        return []
     return [
         program
         for program in programs
-        if controller.is_free and program.may_play and program.could_use(controller)
+        if program.may_play and program.could_use(controller)
         if needs_play(program)
         if gets_it(program) and restart_offer(program, controller) is None
     ]

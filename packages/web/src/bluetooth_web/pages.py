@@ -16,6 +16,7 @@ from jinja2 import Environment, PackageLoader, StrictUndefined
 
 from .cluster import OWN, Cluster
 from .offers import (
+    concerned,
     could_keep_room,
     may_yet_join,
     play_offer,
@@ -104,6 +105,7 @@ def live_parts(name: str, values: Values) -> dict[str, str]:
 
 
 _TEMPLATES.globals.update(
+    concerned=concerned,
     could_keep_room=could_keep_room,
     may_yet_join=may_yet_join,
     play_offer=play_offer,

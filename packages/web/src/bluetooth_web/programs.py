@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import math
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
@@ -31,6 +32,7 @@ from kubectl_bluetooth.model.workloads import Workload
 
 from .cluster import Cluster
 from .facts import KINDS, Facts, Reader
+from .states import Attempt, State, Status, status
 from .views import Controller
 
 _RESTARTED = "kubectl.kubernetes.io/restartedAt"  # what `kubectl rollout restart` sets
@@ -47,11 +49,10 @@ _NOTICES = {
     Stage.MATCH: "{name} cannot get a controller. It asks for {selection}.",
     Stage.CONTAINER: _SET_UP,
     Stage.DEVICE_FILES: _SET_UP,
-    Stage.RUNNING: "{name} is starting, or has failed. If this lasts, ask the administrator.",
     Stage.NEXT_START: "If {name} closes now, it cannot start again.",
 }
 # What a program needs now, besides a controller that works. These checks make no forecast.
-_TO_RUN = (Stage.REQUEST, Stage.CONTAINER, Stage.DEVICE_FILES, Stage.RUNNING)
+_TO_RUN = (Stage.REQUEST, Stage.CONTAINER, Stage.DEVICE_FILES)
 _log = logging.getLogger(__name__)
 
 
@@ -59,7 +60,7 @@ _log = logging.getLogger(__name__)
 class Program:
     """A workload that `kubectl bluetooth use` has given controllers to, as the web page sees it.
 
-    A Program is replaced whenever a fact changes, so it computes each of its answers only once.
+    A Program is replaced whenever a fact or its status changes, so it computes each answer once.
     """
 
     # The part of the cluster's objects that the page may read.
@@ -70,6 +71,7 @@ class Program:
     can_forecast: bool
     # The words "restart" and "play", if `use` has granted the page these rights for the workload.
     rights: Collection[str] = ()
+    status: Status = field(default_factory=Status)
     _forecasts: dict[str, Forecast] = field(default_factory=dict, init=False, repr=False)
 
     @property
@@ -86,6 +88,16 @@ class Program:
     def key(self) -> str:
         """The identifier of the workload in the page's URLs."""
         return key_of(self.workload)
+
+    @property
+    def state(self) -> State:
+        """Whether the program is stopped, starting or running, or has failed."""
+        return self.status.state
+
+    @property
+    def screen(self) -> str:
+        """The name of the screen on which it takes turns with other programs, or empty."""
+        return self.objects.screen_of(self.workload)
 
     @property
     def may_restart(self) -> bool:
@@ -116,7 +128,7 @@ class Program:
         return self._forecasts[switched_on]
 
     @cached_property
-    def _allocated(self) -> Sequence[Device]:
+    def allocated(self) -> Sequence[Device]:
         """The devices that the scheduler has allocated to the pods of the workload."""
         return shared.allocated_to(self.objects, self.known)
 
@@ -134,7 +146,7 @@ class Program:
     def failed_step(self) -> Stage | None:
         """The first unmet condition for the workload to receive its controllers, or None.
 
-        Examples are that a controller matches the workload's claim, and that its container runs.
+        An example is that a controller matches the workload's claim.
         """
         if not self.can_forecast:
             return Stage.NEXT_START if self.missing_names else None
@@ -145,16 +157,31 @@ class Program:
 
     @cached_property
     def is_ready(self) -> bool:
-        """Whether the workload's pod is ready, and has a controller that works."""
-        if not (self.known.replicas and self._has_working_controller):
+        """Whether the program runs, and has a controller that works."""
+        if self.state is not State.RUNNING or not self._has_working_controller:
             return False
         found = diagnose(self.objects, self.known, _TO_RUN)
         return found is not None and found.step is None
 
+    @cached_property
+    def can_start_at(self) -> float:
+        """Since when a pod that waits for a controller to be switched on can start; else 0.
+
+        Only a pod of `use --end-after` waits like that. The result is infinite while all are off.
+        """
+        if not self.selection.end_after:
+            return 0
+        objects = self.objects
+        wanted = (found for found in objects.controllers if wants(objects, self.known, found))
+        times = [objects.paired(found.name).connected.since for found in wanted if found.is_on]
+        if not times:
+            return math.inf
+        return datetime.fromisoformat(max(times)).timestamp() if any(times) else 0
+
     @property
-    def is_starting(self) -> bool:
-        """Whether the workload's pod is not ready yet, although nothing is known to be wrong."""
-        return self.failed_step is Stage.RUNNING
+    def waits_for_controller(self) -> bool:
+        """Whether the program starts only when somebody switches a controller on."""
+        return self.can_start_at == math.inf
 
     @property
     def notice(self) -> str:
@@ -167,13 +194,17 @@ class Program:
         return text.format(name=self.name, selection=self.selection)
 
     def concerns(self, controller: Controller) -> bool:
-        """Return whether this workload's problem should be shown on the page of a controller.
+        """Return whether this workload's state should be shown on the page of a controller.
 
         That is the case if the workload uses the controller. It is also the case if the controller
-        is free and the workload's claim matches nothing, because the claim may still select the
-        controller's old name.
+        is free, and the workload has yet to start with it. And it is the case if the workload's
+        claim matches nothing, because the claim may still select a free controller's old name.
         """
-        return self.has(controller) or (controller.is_free and self.failed_step is Stage.MATCH)
+        if self.has(controller) or (controller.is_free and self.failed_step is Stage.MATCH):
+            return True
+        is_unused = controller.is_free and not controller.is_in_use
+        is_waiting = self.state in (State.STARTING, State.FAILED)
+        return is_unused and is_waiting and self.could_use(controller)
 
     def could_use(self, controller: Controller) -> bool:
         """Return whether the workload has a controller, or has a claim that matches it."""
@@ -183,7 +214,7 @@ class Program:
 
     def has(self, controller: Controller) -> bool:
         """Return whether a pod of the workload is using the controller."""
-        is_allocated = any(device.name == controller.name for device in self._allocated)
+        is_allocated = any(device.name == controller.name for device in self.allocated)
         return is_allocated or any(map(self.workload.has_pod, controller.pods))
 
     def hosts(self, controller: Controller) -> bool:
@@ -242,7 +273,7 @@ class Program:
             not objects.fault_of(controller)
             and not any(losses(objects, [controller]))
             and not any(refusals(objects, self.workload, [controller]))
-            for controller in self._allocated
+            for controller in self.allocated
         )
 
 
@@ -284,6 +315,8 @@ class Programs:
         self._facts = self._reader.facts()
         self._objects = _snapshot_of(self._facts)
         self._programs: Mapping[str, Program] = {}
+        #: The last steps that the page has begun for each program, by its key.
+        self.attempts: dict[str, Attempt] = {}
 
     async def read(self, *, is_fresh: bool = False) -> Mapping[str, Program]:
         """Read everything from the API server, and return the `current` programs.
@@ -308,6 +341,9 @@ class Programs:
     def current(self) -> Mapping[str, Program]:
         """Return the programs by namespace.kind.name, without reading anything."""
         self._derive()
+        for key, program in self._programs.items():
+            if (found := self._status_of(program)) != program.status:
+                self._programs = {**self._programs, key: replace(program, status=found)}
         return self._programs
 
     def objects(self) -> Snapshot:
@@ -340,6 +376,14 @@ class Programs:
         # The change is made, so a failure to read its effect must not end the caller's steps.
         async with self._reading:
             await self._fetch(everything=True, may_fail=True)
+
+    def _status_of(self, program: Program) -> Status:
+        history = self._reader.histories.get(program.workload)
+        if history is None or program.known.item is None:
+            # Of a workload that it may not read, the page knows only the controllers.
+            return Status(State.RUNNING if program.allocated else State.STOPPED)
+        attempt = self.attempts.get(program.key)
+        return status(history, attempt, self._cluster.clock(), program.can_start_at)
 
     def _is_due(self, last: float) -> bool:
         return self._cluster.answers and not 0 <= self._cluster.clock() - last < _READ_EVERY

@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import AsyncIterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from aiohttp import web
 from draplugin.kube import ApiError, Invalid, NotFound
@@ -25,44 +25,15 @@ from kubectl_bluetooth.model.forecast.turn import (
 
 from .cluster import Cluster
 from .programs import Programs, key_of
+from .states import Attempt, State
 
 _STEP_TIMEOUT = 120.0  # seconds
 _INTERVAL = 0.5  # seconds
-# After this time, the page says that a program takes longer than usual.
-_PATIENCE = 60.0  # seconds
 _log = logging.getLogger(__name__)
 
 
 class _StuckError(Exception):
     """Raised if a program does not release its controllers. The message is for the household."""
-
-
-@dataclass(frozen=True)
-class Attempt:
-    """The last steps that the page has begun for a program."""
-
-    turn: Turn
-    # When the steps ended, in seconds since the epoch. None while they go on.
-    ended_at: float | None = None
-    # Why the steps have failed, for the household.
-    failure: str = ""
-    # Whether the steps ended so long ago that a program would usually be running.
-    is_overdue: bool = False
-
-    @property
-    def is_busy(self) -> bool:
-        """Whether the steps are going on."""
-        return self.ended_at is None
-
-    @property
-    def is_restart(self) -> bool:
-        """Whether the program goes on running as before if the steps fail."""
-        return Restart(self.turn.workload) in self.turn.moves
-
-    @property
-    def replaced(self) -> list[str]:
-        """The keys of the programs that had the controllers before, and so are the way back."""
-        return [key_of(workload) for workload in self.turn.replaced]
 
 
 class Turns:
@@ -74,7 +45,7 @@ class Turns:
         self._task: asyncio.Task[None] | None = None
         #: A handler holds this lock from reading the programs until it has called `begin`.
         self.deciding = asyncio.Lock()
-        self._attempts: dict[str, Attempt] = {}
+        self._attempts = programs.attempts
 
     @property
     def current(self) -> Attempt | None:
@@ -83,27 +54,25 @@ class Turns:
 
     def attempts(self) -> Mapping[str, Attempt]:
         """Return the attempts by the key of their program."""
-        now = self._cluster.clock()
-        for key, attempt in self._attempts.items():
-            is_late = attempt.ended_at is not None and now - attempt.ended_at > _PATIENCE
-            if is_late and not attempt.is_overdue:
-                self._attempts[key] = replace(attempt, is_overdue=True)
         return dict(self._attempts)
 
     async def begin(self, turn: Turn) -> None:
         """Carry out the first step, and go on in the background. Raises ApiError if that fails."""
         began_at = self._cluster.clock()
+        attempt = Attempt(turn, self._way_back(turn))
         first = list(turn.moves[:1]) if not isinstance(turn.moves[0], Wait) else []
         for move in first:
             await self._change(move, began_at)
         # What became of an earlier attempt says nothing about a program that is closed on purpose.
-        for workload in turn.stopped_others:
-            self._attempts.pop(key_of(workload), None)
-        self._record(Attempt(turn))
+        # And the household has moved on from steps that have failed.
+        for key, earlier in list(self._attempts.items()):
+            if earlier.failure or earlier.turn.workload in turn.stopped_others:
+                del self._attempts[key]
+        self._record(attempt)
         if rest := turn.moves[len(first) :]:
-            self._task = asyncio.create_task(self._finish(turn, rest, began_at))
+            self._task = asyncio.create_task(self._finish(attempt, rest, began_at))
         else:
-            self._record(Attempt(turn, self._cluster.clock()))
+            self._record(replace(attempt, ended_at=self._cluster.clock()))
 
     async def running(self, _: web.Application) -> AsyncIterator[None]:
         """Cancel the steps that are going on when the server stops. This is for `cleanup_ctx`.
@@ -118,7 +87,17 @@ class Turns:
         self._attempts[key_of(attempt.turn.workload)] = attempt
         self._cluster.notify()
 
-    async def _finish(self, turn: Turn, moves: Sequence[Move], began_at: float) -> None:
+    def _way_back(self, turn: Turn) -> tuple[str, ...]:
+        """Return the programs that some steps replace, except those that have failed."""
+        programs = self._programs.current()
+        own = programs[key_of(turn.workload)]
+        if not turn.replaced and own.state is not State.STOPPED:
+            return own.status.way_back  # a restart or a second try keeps the way back
+        keys = (key for key in map(key_of, turn.replaced) if key in programs)
+        return tuple(key for key in keys if programs[key].state is not State.FAILED)
+
+    async def _finish(self, attempt: Attempt, moves: Sequence[Move], began_at: float) -> None:
+        turn = attempt.turn
         failure = ""
         try:
             for move in moves:
@@ -129,7 +108,9 @@ class Turns:
             _log.warning("%s was not started: %s", turn.workload, error)
             failure = "The cluster has refused a step, or has not answered."
         finally:
-            self._record(Attempt(turn, self._cluster.clock(), failure))
+            if failure and Restart(turn.workload) in turn.moves:
+                failure = f"{turn.workload.name} was not restarted. {failure}"
+            self._record(replace(attempt, ended_at=self._cluster.clock(), failure=failure))
 
     async def _carry_out(self, move: Move, began_at: float) -> None:
         """Repeat a step until it is done or its time is over, even if the API server fails.

@@ -193,6 +193,8 @@ class Controller:
         part = part_of(known)
         if part.role is Role.PENDING and _has_lasted(known.guest, now):
             part = Part(Role.REFUSED, message=NOT_JOINED)
+        if part.role is Role.WAITING and not is_on:
+            part = Part()  # a spare gamepad in the drawer waits for nothing
         workloads = tuple(user.partition("/")[2] for user in part.programs)
         names = workloads if known.pods or known.guest_pods else part.claims
         is_unavailable = known.advice or known.is_deleted or known.belongs_to_node

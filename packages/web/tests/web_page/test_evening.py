@@ -44,7 +44,7 @@ async def test_play_takes_a_sleeping_pad_from_its_holder(closed, api, sleeping):
     assert ((await browser.post(PLAY)).headers["Location"], api.writes) == (PLAY, [])
     await browser.post(PLAY, closes=KODI)
     release(api, is_on=False, **BLUE)
-    await sees(browser, RESULT, "game is starting")
+    await sees(browser, RESULT, "game is starting.*two minutes")
     assert replicas(api) == {"game": 1, "kodi": 0}
 
 
@@ -69,7 +69,7 @@ async def test_a_game_works_while_the_unpairing_of_one_pad_waits(closed, api, pa
         not in (await browser.call("GET", f"/controllers/{PAD}")).page.partition("live_facts")[2]
     )
     put_pad(api, "game", deletionTimestamp="now")
-    assert "game Not ready" in await text_of(browser, "/")
+    assert re.search("game Running .*game cannot get a controller", await text_of(browser, "/"))
 
 
 async def test_a_page_without_restarts_says_what_an_unpairing_waits_for(closed, api):
@@ -86,7 +86,7 @@ async def test_a_program_that_was_closed_on_purpose_has_not_failed(closed, api, 
     await browser.post(f"/programs/{KODI}", closes=GAME)
     release(api)
     release(api, FRIEND, alias="Green")
-    await sees(browser, f"/programs/{KODI}/result", "kodi is starting")
+    await sees(browser, f"/programs/{KODI}/result", "kodi is starting.*two minutes")
     put_pad(api, "kodi", FRIEND, "Green")
     browser.age += 130
     for path in (RESULT, f"{RESTART}/result"):
@@ -95,13 +95,15 @@ async def test_a_program_that_was_closed_on_purpose_has_not_failed(closed, api, 
         )
 
 
-async def test_a_slow_start_is_not_a_failure(closed, api):
+async def test_a_slow_program_runs_after_all(closed, api):
     browser = await closed.open()
     await browser.post(PLAY, closes=KODI)
     release(api)
-    await sees(browser, RESULT, "game is starting")
+    await sees(browser, RESULT, "game is starting.*two minutes")
     browser.age += 70
-    await sees(browser, RESULT, "game is not ready yet.*longer than usual")
+    assert "game is starting" in await text_of(browser, RESULT)
+    browser.age += 70
+    assert "game has failed" in await text_of(browser, RESULT)
     put_program(api, "game", 1)
     put_pad(api, "game")
     await sees(browser, RESULT, "game is running")
@@ -246,11 +248,11 @@ async def test_play_outlasts_an_outage_or_offers_both_ways_on(closed, api, secon
     api.error = Unavailable("the connection was refused")
     release(api)
     browser.age += seconds
-    await sees(browser, RESULT, "Making room" if game else "not started.*Play game.*Back to kodi")
+    await sees(browser, RESULT, "Making room" if game else "has failed.*Back to kodi.*Play game")
     api.error = None
     if not game:
         await browser.post(PLAY)
-    await sees(browser, RESULT, "game is starting")
+    await sees(browser, RESULT, "game is starting.*two minutes")
 
 
 @pytest.mark.parametrize("kind", ["ResourceClaim", "ResourceClaimTemplate", "Deployment"])
@@ -266,4 +268,4 @@ async def test_a_forbidden_read_is_not_taken_for_a_released_pad(closed, api, kin
     assert replicas(api) == {"game": 0, "kodi": 0}
     api.forbidden = set()
     release(api)
-    await sees(browser, RESULT, "game is starting")
+    await sees(browser, RESULT, "game is starting.*two minutes")

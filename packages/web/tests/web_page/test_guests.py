@@ -65,6 +65,21 @@ async def test_a_restart_is_offered_only_if_the_pad_cannot_join(closed, api, rea
     assert bool(api.writes) is restarts
 
 
+@pytest.mark.parametrize("reason", PARTS)
+async def test_another_program_is_offered_only_if_the_pad_cannot_join(closed, api, reason):
+    put_program(api, "kodi", 0, status={})
+    put_friend(api, reason, player=2 if reason == "Playing" else None)
+    page = (await (await closed.open()).call("GET", PAGE)).page
+    assert ("Play kodi to use it" in page) is PARTS[reason][1]
+
+
+async def test_a_spare_pad_that_is_off_is_only_off(closed, api):
+    put_friend(api, "Waiting", is_on=False)
+    browser = await closed.open()
+    for path in ("/", PAGE):
+        assert not re.search("Guest|as a guest", (await browser.call("GET", path)).page)
+
+
 @pytest.mark.parametrize("reason", ["Ready", "Waiting"])
 async def test_a_login_without_rights_sees_where_a_guest_is(closed, api, reason):
     put_friend(api, reason)
@@ -103,6 +118,7 @@ async def test_a_claimed_pad_without_a_player_is_told_to_press_a_button(closed, 
     put_friend(api, "Playing", player=1)
     page = (await (await closed.open()).call("GET", "/")).page
     assert "It has no player in game now. Press a button on it to play." in page
+    assert "it takes the place of a guest" in page
     assert re.search(r"It has <bdi>Red</bdi>\.\s+<bdi>Blue</bdi> is a guest\.", page)
     assert "Player 1 is off" not in page
 

@@ -27,6 +27,7 @@ def addresses():
         path = f"{info['prefix']}/page.css" if "prefix" in info else route.resource.canonical
         path = path.replace("{name}", PAD if "controllers" in path else "own")
         path = path.replace("{program}", "games.deployment.game")
+        path = path.replace("{other}", "games.deployment.kodi")
         choices = re.search(r"\(\?P<\w+>([-\w|]+)\)", getattr(info.get("pattern"), "pattern", ""))
         for word in choices[1].split("|") if choices else [""]:
             yield f"{route.method} {re.sub(r'{.+}', word, path)}"

@@ -126,5 +126,5 @@ async def test_an_open_page_follows_a_workload(open_on_phones, api, calls, may_w
     put_program(api, "game", 1, status={})
     put_program(api, "doom", 0, status={})
     await phones.idle(4)
-    await phones.see("Not ready")
+    await phones.see("Starting")
     await phones.see("Play doom")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 import re
 
+from ..model.workloads import START_TIMEOUT
 from . import values
 from .common import add_class_option
 
@@ -114,7 +115,7 @@ def add_switch_options(command: argparse.ArgumentParser) -> None:
     add(
         "--timeout",
         type=values.duration,
-        default=120,
+        default=START_TIMEOUT,
         metavar="SECONDS",
         help="how long to wait for the pod; the default is 120, and 0 does not wait",
     )

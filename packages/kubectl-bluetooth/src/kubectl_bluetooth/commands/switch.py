@@ -16,14 +16,14 @@ from ..model.forecast import handover
 from ..model.forecast.guests import guests_of, joined
 from ..model.forecast.placement import command_to_keep
 from ..model.forecast.shortage import advice_without_missing
-from ..model.forecast.turn import Reserve, Restart, Start, Turn, notes, refusal_of, to_go_back
+from ..model.forecast.turn import Reserve, Start, Turn, notes, refusal_of, to_go_back
 from ..model.kinds.pods import Pod
 from ..model.kinds.workloads import WorkloadObject
 from ..model.players import vacancies
 from ..model.programs import allocated_to, our_claims, program_of
 from ..model.snapshot import Snapshot
 from ..model.text import readable
-from ..model.workloads import Workload
+from ..model.workloads import START_TIMEOUT, Workload
 from ..problem import OK, UNFINISHED, USAGE, Problem
 from ..terminal import Terminal, steps
 
@@ -38,7 +38,7 @@ class Options:
     words: Sequence[str]
     yes: bool = False
     dry_run: bool = False
-    timeout: int = 120
+    timeout: int = START_TIMEOUT
     force: bool = False
 
 
@@ -112,7 +112,7 @@ def _plan(
 
 def _vacancy(now: Snapshot, turn: Turn) -> Finding | None:
     """Return what helps if the workload keeps its pod, and its player 1 is off."""
-    if any(isinstance(move, Start | Restart) for move in turn.moves):
+    if turn.starts:
         return None
     program = program_of(now, turn.workload)
     has = [*allocated_to(now, program), *guests_of(now, program)]
@@ -123,8 +123,7 @@ def _vacancy(now: Snapshot, turn: Turn) -> Finding | None:
 def _handovers(now: Snapshot, turn: Turn) -> list[Reserve]:
     """Return the steps that take a workload's next keyboards from other namespaces."""
     program = program_of(now, turn.workload)
-    is_started = any(isinstance(move, Start | Restart) for move in turn.moves)
-    kept = [] if is_started else allocated_to(now, program)
+    kept = [] if turn.starts else allocated_to(now, program)
     return handover.handovers(now, turn.workload.namespace, kept or turn.outcome.controllers)
 
 

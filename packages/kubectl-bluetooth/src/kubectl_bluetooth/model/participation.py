@@ -101,7 +101,10 @@ class Part:
                     " the place of a gamepad that is switched off."
                 )
             case Role.REPLACED if self.joins_by_press:
-                return f"It has no player in {game} now. Press a button on it to play."
+                return (
+                    f"It has no player in {game} now. Press a button on it to play. If no player is"
+                    " free, it takes the place of a guest."
+                )
             case Role.PENDING:
                 return f"It is not known yet whether it joins the running game. {self.message}"
             case _:

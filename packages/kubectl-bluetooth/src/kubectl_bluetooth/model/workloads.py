@@ -27,6 +27,8 @@ BEFORE = "bluetooth.liken.sh/before-use"
 # The label that names the screen on which a workload takes turns with others. It is on the workload
 # and not on its pods, so that a change restarts nothing.
 SCREEN = "bluetooth.liken.sh/screen"
+# The seconds for which `switch` and the web page wait for a workload to start, by default.
+START_TIMEOUT = 120
 # The web page impersonates this service account to restart, stop or start a workload.
 RESTARTER = "system:serviceaccount:bluetooth-web:bluetooth-web-restarts"
 # The admission policy that allows this account no other change than a restart.

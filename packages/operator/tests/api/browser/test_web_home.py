@@ -321,7 +321,7 @@ async def test_a_friends_pad_gets_into_the_game(home, system, game):
     await phone.screen("not-taken", "It waits as a guest in retroarch")
     await phone.page.goto(question)
     await phone.press("Restart")
-    await phone.sees("retroarch is restarting")
+    await phone.sees("retroarch is starting")
     await phone.screen("restarted", "You can use it now")
     await phone.press("All controllers")
     await phone.press("Friend")

@@ -37,6 +37,7 @@ async def _is_agreed(request: web.Request, offer: Offer) -> bool:
 
 
 @routes.get("/programs/{program}")
+@routes.get("/programs/{program}/instead-of/{other}")
 async def _play_question(request: web.Request) -> web.StreamResponse:
     """Show the page that says what "Play" closes, and asks the user to confirm."""
     require(request, "play")
@@ -44,20 +45,23 @@ async def _play_question(request: web.Request) -> web.StreamResponse:
 
 
 @routes.post("/programs/{program}")
+@routes.post("/programs/{program}/instead-of/{other}")
 async def _play(request: web.Request) -> web.Response:
     require(request, "play")
     turns = request.app[TURNS]
     async with turns.deciding:
         now = request.app[CLUSTER].clock()
-        program = (await request.app[PROGRAMS].read(is_fresh=True)).get(
-            request.match_info["program"]
-        )
+        programs = await request.app[PROGRAMS].read(is_fresh=True)
+        program = programs.get(request.match_info["program"])
+        other = programs.get(request.match_info.get("other", ""))
         if program is None or not program.may_play:
             raise Refusal(404, "This program is not there", "Go back, and look again.")
         if not (_is_second_tap(request) or program.has_just_restarted(now)):
-            offer = play_offer(program, visible(request)["controllers"])
+            offer = play_offer(program, visible(request)["controllers"], other)
             if offer.refusal or not await _is_agreed(request, offer):
-                return go(f"/programs/{program.key}")
+                return go(
+                    f"/programs/{program.key}" + (f"/instead-of/{other.key}" if other else "")
+                )
             if offer.turn.moves:
                 await turns.begin(offer.turn)
     return go(f"/programs/{program.key}/result")

@@ -403,7 +403,7 @@ def _running(cluster: Snapshot, program: Program) -> Iterator[Finding]:
         return
     describe = f"kubectl describe {program.workload.arguments}"
     if cluster.is_partial:
-        if not _is_rolled_out(program.item):
+        if not program.item.is_rolled_out:
             yield Finding("warning", "Its pod is not ready.", describe)
     elif refusal := _why_no_pod(program.item):
         yield Finding("problem", f"It cannot create its pod: {refusal}", describe)
@@ -419,12 +419,6 @@ def _wants_pods(program: Program) -> bool:
     if program.item is None:
         return False
     return bool(program.item.replicas or program.item.status.desired_nodes)
-
-
-def _is_rolled_out(item: WorkloadObject) -> bool:
-    status = item.status
-    counts = {status.replicas, status.updated_replicas, status.ready_replicas}
-    return status.observed_generation >= item.metadata.generation and counts == {item.replicas}
 
 
 def _why_no_pod(item: WorkloadObject) -> str:

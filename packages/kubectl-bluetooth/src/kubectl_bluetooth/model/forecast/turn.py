@@ -145,6 +145,11 @@ class Turn:
         return list(dict.fromkeys(move.workload for move in moves))
 
     @property
+    def starts(self) -> bool:
+        """Whether the steps give the workload a new pod."""
+        return any(isinstance(move, Start | Restart) for move in self.moves)
+
+    @property
     def ends_a_program(self) -> bool:
         """Whether the steps end pods, so that the user has to agree."""
         return any(isinstance(move, Stop | Restart) for move in self.moves)
@@ -347,7 +352,7 @@ def notes(cluster: Snapshot, turn: Turn) -> Iterator[str]:
     """Yield what the user should know before the steps, such as a tool that undoes them."""
     yield from map(str, turn.lost_guests)
     nodes = list(turn.outcome.by_node)
-    if len(nodes) > 1 and any(isinstance(move, Start | Restart) for move in turn.moves):
+    if len(nodes) > 1 and turn.starts:
         yield (
             f"The scheduler can start it on any of these nodes: {', '.join(nodes)}. A nodeSelector"
             " keeps it on one node."

@@ -130,6 +130,13 @@ class WorkloadObject(Resource):
         return Workload(self.namespace, self.kind.lower(), self.name)
 
     @property
+    def is_rolled_out(self) -> bool:
+        """Whether all its pods are up to date and ready."""
+        status = self.status
+        counts = {status.replicas, status.updated_replicas, status.ready_replicas}
+        return status.observed_generation >= self.metadata.generation and counts == {self.replicas}
+
+    @property
     def claim_template(self) -> str:
         """The name of the ResourceClaimTemplate that gives the pods their controllers, or empty.
 

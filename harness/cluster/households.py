@@ -18,7 +18,7 @@ from kubectl_bluetooth.model.claims.template import template
 from kubectl_bluetooth.model.kinds.claims import Claim
 from kubectl_bluetooth.model.objects import GROUP, Peripheral, address_of
 from kubectl_bluetooth.model.snapshot import Snapshot
-from kubectl_bluetooth.model.workloads import Workload
+from kubectl_bluetooth.model.workloads import SCREEN, Workload
 
 from harness.cluster import standin
 from harness.cluster.client import DRY_RUN, ApiClient, Object
@@ -56,7 +56,7 @@ class Pad:
 class Household:
     """One or two nodes with up to five controllers, and two or three Deployments.
 
-    A node can have a taint, a program a volume on one node, and the namespace a quota for devices.
+    A node can have a taint, a program a screen and a volume on one node, and the namespace a quota.
     """
 
     def __init__(self, api: ApiClient, seed: int) -> None:
@@ -72,6 +72,8 @@ class Household:
         self.tainted: list[str] = []
         self.tolerating: list[str] = []
         self.volumes: dict[str, str] = {}
+        # The screen of each program that has one.
+        self.screens: dict[str, str] = {}
         # The most devices that all claims may ask for together, or 0 without a quota.
         self.quota = self.dice.choice((0, 0, 0, 0, 0, 2, 4, 4, 5))
         self._claims: dict[str, Object] = {}
@@ -83,7 +85,8 @@ class Household:
     def __str__(self) -> str:
         return (
             f"HOUSEHOLD={self._seed}: {self.pads}, {self.wishes}, tainted: {self.tainted},"
-            f" tolerating: {self.tolerating}, volumes: {self.volumes}, quota: {self.quota}"
+            f" tolerating: {self.tolerating}, volumes: {self.volumes}, quota: {self.quota},"
+            f" screens: {self.screens}"
         )
 
     @contextmanager
@@ -357,7 +360,11 @@ class Household:
             "selector": {"matchLabels": labels},
             "template": {"metadata": {"labels": labels}, "spec": pod},
         }
-        self._api.create(self._deployments, {"metadata": {"name": name}, "spec": spec})
+        metadata: Object = {"name": name}
+        if screen := dice.choice(("", "", "tv", "tv", "tv", "desk")):
+            self.screens[name] = screen
+            metadata["labels"] = {SCREEN: screen}
+        self._api.create(self._deployments, {"metadata": metadata, "spec": spec})
 
     def _template(self, workload: Workload, wish: str) -> Object:
         count = {"named": 1, "two": 2}.get(wish.split()[0], 0)

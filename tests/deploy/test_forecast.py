@@ -130,10 +130,19 @@ def check_switch(house, workload):
         assert all(map(after.fault_of, got)), found.obstacle
         return
     turn = to_play(now, found)
-    if any(isinstance(move, Start | Restart) for move in turn.moves):
-        assert carry_out(house, turn)
-    else:
-        assert found.has, "nothing is started, although the program waits"
+    got = carry_out(house, turn) if turn.starts else found.has
+    assert got, "the program still waits"
+    check_screen(house, now, turn, got[0].node)
+
+
+def check_screen(house, now, turn, node):
+    """Of the programs with its screen, only this one goes on running on the planned node."""
+    screen = house.screens.get(turn.workload.name)
+    if not screen or list(turn.outcome.by_node)[:1] != [node]:
+        return  # the scheduler has chosen another of the possible nodes
+    for other in set(now.workloads) - {turn.workload, *turn.stopped_others}:
+        nodes = {pod.spec.node_name for pod in program_of(now, other).pods}
+        assert house.screens.get(other.name) != screen or node not in nodes, turn.moves
 
 
 def check(api, seed):

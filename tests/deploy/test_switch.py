@@ -150,6 +150,24 @@ def test_a_game_also_gets_the_pad_that_fell_asleep_during_the_film(den):  # noqa
     assert (replicas(den), den.held()) == ({"game": 1, "kodi": 0}, ["friend", "hand"])
 
 
+def test_programs_on_one_screen_take_turns_although_a_gamepad_is_free(den):  # noqa: F811
+    den.apply(game(name="kodi"), stopped_game())
+    den.plugin("use", "kodi", "--timeout=0")
+    den.wait_for("hand")
+    den.publish(on="hand friend")
+    assert "alone gives it none" in den.plugin("use", "game", "--screen=tv", status=2)
+    den.plugin("use", "game", "--players=1", "--screen=tv")
+    playing = running_pods(den)
+    den.plugin("use", "kodi", "--screen=tv")
+    assert running_pods(den) == playing
+
+    den.plugin("switch", "game", "--yes")
+    assert (replicas(den), den.held()) == ({"game": 1, "kodi": 0}, ["hand"])
+    den.plugin("use", "kodi", "--undo")
+    labelled = den.kubectl("get", "deployments", "-l", "bluetooth.liken.sh/screen", "-o=name")
+    assert labelled.split() == ["deployment.apps/game"]
+
+
 def test_switch_names_the_scaled_object_of_keda(room):
     room.apply(stopped_game())
     room.plugin("use", "game")

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 import pytest
 from kubectl_bluetooth.arguments import values
-from kubectl_bluetooth.cluster import page_rights, reservations
+from kubectl_bluetooth.cluster import page_rights
 from kubectl_bluetooth.commands import switch
 from kubectl_bluetooth.commands.doctor.workloads import findings
 from kubectl_bluetooth.commands.use import command, screen_choice
@@ -156,8 +156,6 @@ def set_up(house, order, television, unasked):
 @pytest.mark.parametrize("case", STORIES.values(), ids=STORIES)
 def test_what_switch_and_play_close(run, monkeypatch, case, step):  # noqa: F811
     pads, apps, television, unasked, forbidden, expected = case
-    monkeypatch.setattr(reservations, "permitted", lambda *_: [])
-    monkeypatch.setattr(reservations, "correct", lambda *_: None)
     monkeypatch.setattr(switch, "_plays", lambda *_: True)
     house = Rooms(pads, nodes(), **apps)
     set_up(house, sorted([*apps][::step], key=lambda it: it not in unasked), television, unasked)

@@ -10,6 +10,7 @@ import asyncio
 import configparser
 import hashlib
 import os
+import re
 import signal
 from contextlib import AsyncExitStack
 
@@ -168,9 +169,18 @@ async def test_after_a_wake_without_input_bluetoothd_keeps_to_the_other_way(
     assert await wakes(bluetoothctl, pad, 3) == [False, True, True]
 
 
-async def test_a_keyboard_that_connects_without_typing_keeps_its_way(asleep, bluetoothctl):
+async def test_a_keyboard_that_connects_without_typing_keeps_its_way(
+    asleep, bluetoothctl, bluetoothd
+):
+    def connections():
+        log = bluetoothd.daemon.output()
+        return len(re.findall(r"input-hid state changed: \w+ -> connected", log))
+
     keyboard = await asleep("ipega", asks_for_services=True, rejects_early_encryption=True)
+    before = connections()
     await keyboard.wake()
+    # The keyboard's channels are open a moment before bluetoothd has accepted the second one.
+    await waiting.until(lambda: connections() > before, "both channels in bluetoothd")
     await switch_off(bluetoothctl, keyboard)
     assert await wakes(bluetoothctl, keyboard, 1) == [True]
 

@@ -74,7 +74,6 @@ REFUSALS = {
     "off": ({"on": HIGH}, "is off"),
     "no such number": ({"value": "3"}, "only be player 1 or 2"),
     "another model": ({"seat": "", "possible": ()}, "only be player 2."),
-    "a relay of 0.6.0": ({"possible": ()}, "too old"),
     "expired": ({"age": LIFETIME}, "within 60 seconds"),
     **{
         f"value {it!r}": ({"value": it}, "not a player number") for it in ("", "0", "x", "1\n", "٢")
@@ -106,7 +105,7 @@ async def test_an_outdated_copy_of_a_request_is_not_followed(build):
 
 
 @pytest.mark.parametrize(
-    ("seat", "possible", "players"), [(LOW.colons, BOTH, (1, 2)), ("", (), (2,)), (BOTH[1], (), ())]
+    ("seat", "possible", "players"), [(LOW.colons, BOTH, (1, 2)), ("", (), (2,))]
 )
 async def test_the_status_lists_the_numbers_that_the_relay_reports(build, seat, possible, players):
     assert status_of(await asked(build, seat=seat, possible=possible)).possible_players == players

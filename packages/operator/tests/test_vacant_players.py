@@ -1,6 +1,5 @@
 """What a claim records if it takes guests, and the silent players that it gets if it keeps room."""
 
-import json
 import random
 from dataclasses import replace
 from unittest.mock import AsyncMock
@@ -204,15 +203,6 @@ async def test_a_restarted_operator_keeps_the_vacant_mirrors_and_their_numbers(n
     assert owners == {21: HIGH.colons, 23: second, 24: third}
 
 
-async def test_a_release_that_knows_no_vacant_players_still_reserves_their_numbers(node):
-    (device,) = await node.prepare(claim(ROOM, HIGH))
-    known = {name: text for name, text in device.annotations.items() if name != "vacant"}
-    node.store([replace(device, annotations=known)])
-    desired = desired_state(node.world)
-    assert {number.minor - 64 for number in desired.reserved} == {21, 23, 24}
-    assert {number.minor for number in desired.reserved_joysticks} == {21, 23, 24}
-
-
 @pytest.mark.parametrize("text", ["[]", '{"x": {}}', '{"02-00-00-00-00-01": {"nodes": 1}}', "{"])
 async def test_a_damaged_record_of_vacant_players_keeps_all_numbers_reserved(node, text):
     (device,) = await node.prepare(claim(ROOM, HIGH))
@@ -242,7 +232,7 @@ async def test_a_vacant_mirror_that_was_created_again_evicts_the_pod_and_is_reco
     assert [path for path in paths(node.devices) if "event" in path] == [
         *("event21", "event25", "event24")
     ]
-    assert {entry[1] - 64 for entry in json.loads(annotations["nodes"])} == {21, 23, 24, 25}
+    assert {number.minor - 64 for number in desired_state(node.world).reserved} == {21, 23, 24, 25}
     assert list(claims_to_update(node.world)) == []
     assert reason_to_evict(node.world, HIGH)
 

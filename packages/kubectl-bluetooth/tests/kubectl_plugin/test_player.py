@@ -96,7 +96,6 @@ REFUSALS = {
     "not a gamepad": (game(inputKind="remote"), 1, "not a gamepad"),
     "a fault": (game("red blue:refused"), 1, "cannot change its player now"),
     "no numbers": (game(player=None, possiblePlayers=[]), 1, "does not number the players"),
-    "release 0.6.0": (game(possiblePlayers=[]), 1, "too old"),
     "no such number": (game(), 3, "no player 3.* can be player 1 or 2"),
     "another model": (game("red blue:odd"), 1, f"models have different buttons.*{NAMED}"),
     "a fixed order": (game(can_exchange=False), 1, f"fixed order.*{NAMED}"),

@@ -251,8 +251,6 @@ def _why_player_stays(known: Peripheral) -> str:
         )
     if known.advice:
         return "The number can be changed when the controller works again."
-    if not known.possible_players:
-        return "To change the number here, the administrator has to update the Bluetooth operator."
     return "To change its number, switch the controller on."
 
 

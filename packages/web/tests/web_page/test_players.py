@@ -43,7 +43,6 @@ def answer_with(api, answer):
         ({}, ["1", "2"], 'aria-current="true">Player 2'),
         ({"is_on": False}, [], "switch the controller on"),
         ({"possible": [2]}, [], "keeps its number"),
-        ({"possible": []}, [], "has to update"),
     ],
 )
 async def test_the_page_offers_only_possible_numbers(closed, api, more, buttons, text):

@@ -72,7 +72,7 @@ def _refuse(
 ) -> None:
     """Raise Problem, with the reason and with what works, if a device cannot take a number."""
     found = obstacle(known, number, peripherals)
-    if found is None and number not in known.possible_players:
+    if found is None and known.possible_players and number not in known.possible_players:
         cluster = read_cluster.read_if_used(kubectl)
         found = fixed_player(cluster, known, number, in_game_of(known, peripherals))
     if found is not None:

@@ -16,7 +16,7 @@ from .prepared import (
     guest_record,
     place_record,
     record,
-    with_vacant_record,
+    vacant_record,
 )
 
 
@@ -62,4 +62,4 @@ def entry(
             device_nodes=(*given.device_nodes, *further.device_nodes),
             entries={**given.entries, **further.entries},
         )
-    return given, with_vacant_record(annotations, records)
+    return given, annotations | vacant_record(records)

@@ -1,8 +1,7 @@
 """Reads whether a request of a claim takes guests, and which gamepads it would accept.
 
 A *guest* is a free gamepad that plays in a claim which was allocated without it; see
-`plan.claims.loans`. A claim asks for guests with an annotation that names requests. It is not a
-parameter, because release 0.6.0 refuses unknown parameters, and pods must start after a rollback.
+`plan.claims.loans`. A claim asks for guests with an annotation that names requests.
 """
 
 from __future__ import annotations

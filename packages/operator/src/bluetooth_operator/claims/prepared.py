@@ -8,9 +8,8 @@ that their containers have the right nodes.
 A record of format 1 contains `demand` instead of `parameters`, and its nodes do not name the
 virtual device.
 
-The records of vacant players are nested in the record of their model. Release 0.6.0 does not read
-them. So their device numbers are also among the model's nodes, without a fingerprint, and after a
-rollback that release gives these numbers to no other device.
+The records of vacant players are nested in the record of their model. Release 0.7.0 also listed
+their device numbers among the model's nodes, without a fingerprint. Those entries are skipped.
 """
 
 from __future__ import annotations
@@ -251,19 +250,10 @@ def guest_record(options: Sequence[GuestOption]) -> dict[str, str]:
     return {GUEST_OPTIONS: write_options(options)} if options else {}
 
 
-def with_vacant_record(
-    annotations: Mapping[str, str], vacant: Mapping[Address, Mapping[str, str]]
-) -> dict[str, str]:
-    """Return a controller's annotations, together with those of each of its vacant players."""
-    combined = dict(annotations)
-    if vacant:
-        combined[VACANT] = json.dumps({address.dashes: own for address, own in vacant.items()})
-    for name in (NODES, JOYSTICKS):
-        nodes = (node for own in vacant.values() for node in _nodes(own.get(name, "[]")))
-        if placeholders := _placeholders(nodes):
-            listed = (*_nodes(annotations.get(name, "[]")), *placeholders)
-            combined[name] = json.dumps([astuple(node) for node in listed])
-    return combined
+def vacant_record(vacant: Mapping[Address, Mapping[str, str]]) -> dict[str, str]:
+    """Return the CDI annotation that contains the annotations of a controller's vacant players."""
+    by_name = {address.dashes: own for address, own in vacant.items()}
+    return {VACANT: json.dumps(by_name)} if vacant else {}
 
 
 def prepared_controllers(claims: Iterable[PreparedClaim]) -> Iterator[PreparedController]:

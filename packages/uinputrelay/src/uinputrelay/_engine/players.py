@@ -32,7 +32,7 @@ _SWITCHED_OFF = "device"  # as ``DesiredPeripheral.disconnected_by``
 class _StoredPlayer(Struct):
     seat: checks.ShortText
     connection: checks.Text
-    is_touched: bool
+    is_touched: bool = False
     disconnected_by: checks.ShortText = ""
     until: Annotated[float, Meta(gt=-(1 << 40), lt=1 << 40)] | None = None
     has_joined: bool | None = None
@@ -225,15 +225,15 @@ def _observe(node: MirroredNode, peripheral: DesiredPeripheral, is_on_cable: boo
 
 
 def write_players(players: Mapping[str, Player]) -> bytes:
-    """Return the JSON in which the players are stored for a later relay, or for that of 0.6.0."""
+    """Return the JSON in which the players are stored for a later relay."""
     members = {address: _player_members(player) for address, player in players.items()}
     return json.dumps({"players": members, **_formats.MARKER}).encode()
 
 
 def _player_members(player: Player) -> dict[str, object]:
-    # The relay of 0.6.0 requires these two members.
+    # The relay of 0.7.0 requires this member, although it does not use it.
     is_touched = player.has_joined and bool(player.connection)
-    return asdict(player) | {"is_touched": is_touched, "disconnected_by": ""}
+    return asdict(player) | {"is_touched": is_touched}
 
 
 def read_players(data: bytes, now: float) -> dict[str, Player]:

@@ -39,13 +39,6 @@ def obstacle(known: Peripheral, number: int, peripherals: Sequence[Peripheral]) 
     if not (known.player or known.possible_players):
         text = f"{users} has {known}, but its claim does not number the players. This one does:"
         return Finding("problem", text, "kubectl bluetooth use deployment/NAME --players 4")
-    if not known.possible_players:
-        text = (
-            f"The operator or the relay on node {known.node} is too old to change a player on"
-            " request. Update the installation. Until then, switch all gamepads off, and then"
-            " switch them on in the order of the players."
-        )
-        return Finding("problem", text)
     game = [known, *in_game_of(known, peripherals)]
     # A vacant player has no Peripheral, so only the possible players of the others show it.
     numbers = {found for other in game for found in (other.player, *other.possible_players)}

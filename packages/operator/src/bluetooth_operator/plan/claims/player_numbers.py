@@ -19,11 +19,10 @@ def player_of(world: World, address: Address) -> int | None:
 def seats_by_player(world: World, address: Address) -> dict[int, Address]:
     """Return the seats that a controller can take, including its present seat, by player number.
 
-    The result is empty if the controller has no number, if the relay is unavailable, and if the
-    relay is of release 0.6.0, which reports a seat without the possible seats.
+    The result is empty if the controller has no number, or if the relay is unavailable.
     """
     state = world.relay_state(address)
-    if world.relay is None or (state.seat and not state.possible_seats):
+    if world.relay is None:
         return {}
     seats = filter(None, map(parse_address, state.possible_seats or (address.colons,)))
     return {number: seat for seat in seats if (number := number_of(world, seat))}

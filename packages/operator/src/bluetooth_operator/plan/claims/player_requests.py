@@ -97,12 +97,10 @@ def _obstacle(world: World, controller: Controller, request: PlayerRequest) -> s
     if not is_reachable(world, controller):
         return "The gamepad is off. Switch it on, and ask again."
     possible = sorted(seats_by_player(world, controller.address))
-    if not possible and state.guest:
+    if not possible:
         return (
             "A guest cannot take the player of a claimed gamepad that is on. Switch that one off."
         )
-    if not possible:
-        return "The relay is too old to change a player on request. Update it."
     if request.player not in possible:
         numbers = " or ".join(map(str, possible))
         return f"The gamepad cannot be player {request.player}. It can only be player {numbers}."

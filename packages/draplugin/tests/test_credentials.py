@@ -321,16 +321,6 @@ async def test_without_a_pod_and_a_kubeconfig_connect_says_what_is_missing(
         await Api.connect(tmp_path / "missing")
 
 
-async def test_without_the_package_kubernetes_connect_says_what_to_install(
-    kubeconfig: KubeconfigFile, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """The images of this repository do not contain it."""
-    monkeypatch.delitem(sys.modules, "draplugin.kube._official_loader", raising=False)
-    monkeypatch.setitem(sys.modules, "kubernetes.client", None)
-    with pytest.raises(NotConfigured, match="pip install kubernetes"):
-        await Api.connect(kubeconfig.with_user(token="secret"))
-
-
 async def test_a_pod_does_not_import_the_package_kubernetes(
     pod: Pod, tls_server: ScriptedServer
 ) -> None:

@@ -58,6 +58,8 @@ USERS = {
     "token file with a newline": {"tokenFile": "token"},
     "token file and token": {"tokenFile": "token", "token": "other"},
     "missing token file": {"tokenFile": "missing"},
+    "missing token file and token": {"tokenFile": "missing", "token": TOKEN},
+    "empty token file and token": {"tokenFile": os.devnull, "token": TOKEN},
     "token with a newline": {"token": f"{TOKEN}\nX: y"},
     "token of a wrong type": {"token": 5},
     "password": {"username": "u", "password": "p"},
@@ -84,6 +86,16 @@ USERS = {
     "plugin with the cluster": plugin(
         "A=$(echo $KUBERNETES_EXEC_INFO | grep -c server); " + prints(token="$A"),
         provideClusterInfo=True,
+    ),
+    "plugin with the authority": plugin(
+        "A=$(echo $KUBERNETES_EXEC_INFO | grep -o 'authority-data.*' | cut -d'\"' -f3); "
+        + prints(token="a$A"),
+        provideClusterInfo=True,
+    ),
+    "plugin with null for lists": plugin("", command="./plugin", args=None, env=None),
+    "plugin that needs a terminal": plugin(prints(token=TOKEN), interactiveMode="Always"),
+    "plugin with nanoseconds": plugin(
+        prints(token=TOKEN, expirationTimestamp="2090-01-01T00:00:00.123456789+02:00")
     ),
     "plugin beside the file": plugin("", command="./plugin"),
     "plugin with a certificate": plugin(
@@ -129,6 +141,14 @@ CASES = {
     "the first entry of a name": [config(), config({"token": "work"}, server="SECOND")],
     "entries of other files": [{"current-context": "work"}, config(), WORK],
     "a missing file": [None, config()],
+    "an empty file": ["", config()],
+    "only an empty file": [""],
+    "a file of comments": ["# nothing\n", config()],
+    "an emptied file": ["apiVersion: v1\nkind: Config\nclusters: null\nusers: null\n", config()],
+    "JSON with tabs": [json.dumps(config(), indent="\t")],
+    "a second document": [f"---\n{json.dumps(config())}\n---\n{json.dumps(WORK)}\n"],
+    "a token like a date": ["users: [{name: home, user: {token: 2020-01-01}}]", config()],
+    "UTF-16": ["users: [{name: home, user: {token: wide}}]".encode("utf-16"), config()],
     "a broken file": [config(), f"users: [{{token: {TOKEN}"],
     "an unknown context": [config(**{"current-context": "other"})],
     "a name twice": [config(users=config()["users"] * 2)],
@@ -167,6 +187,9 @@ def write(folder, configs, addresses):
         (folder / name).write_text(text)
     (folder / "plugin").chmod(0o700)
     for number, content in enumerate(configs):
+        if isinstance(content, bytes):
+            (folder / str(number)).write_bytes(content)
+            continue
         text = content if isinstance(content, str) else json.dumps(content)
         for name, address in addresses.items():
             text = text.replace(f'"{name}', f'"{address}').replace(f"//{name}", f"//{address}")

@@ -2,7 +2,6 @@
 
 import asyncio
 import json
-import logging
 import os
 import sys
 import tempfile
@@ -130,8 +129,9 @@ async def test_renewed_credentials_are_those_of_the_same_cluster(saved, tmp_path
     [
         ({"tokenFile": "token"}, time.time() + 3600),
         (plugin(prints(token="a", expirationTimestamp="2090-01-01T00:00:00Z")), 3.9e9),
+        ({"auth-provider": {"name": "oidc", "config": {**OIDC, "id-token": FUTURE}}}, 4.1e9),
     ],
-    ids=["token file", "plugin"],
+    ids=["token file", "plugin", "id-token"],
 )
 async def test_credentials_are_not_used_after_their_end(saved, monkeypatch, user, later):
     source = Kubeconfig(saved(config(user)))
@@ -185,6 +185,11 @@ async def test_a_plugin_that_fails_is_an_error_and_its_advice_is_shown(saved, ca
     assert "please log in" in capfd.readouterr().err
 
 
+async def test_the_advice_of_a_plugin_that_succeeds_is_shown_too(saved, capfd):
+    await Kubeconfig(saved(config(plugin(f"echo open this >&2; {prints(token=TOKEN)}")))).endpoint()
+    assert capfd.readouterr() == ("", "open this\n")
+
+
 async def test_an_expired_credential_is_not_replaced_by_none(saved, tmp_path):
     once = f"mkdir {tmp_path}/ran || exit 1\n"
     script = once + prints(token=TOKEN, expirationTimestamp="2001-01-01T00:00:00Z")
@@ -205,11 +210,13 @@ async def test_simultaneous_requests_run_a_plugin_once(saved, tmp_path):
     [
         (config(users=[]), "it has no user 'home'"),
         (config(cluster={"certificate-authority": os.devnull}), "certificate-authority is empty"),
-        (config({"tokenFile": "missing", "token": TOKEN}), "missing: No such file"),
-        ("", "0 is empty"),
-        (f"users:\n- user: {{token: {TOKEN}", "0:2: this is not one valid YAML document"),
-        ("a\0", "0 is not a text file in UTF-8"),
-        ("- 1", "0 has no lists of clusters, contexts and users"),
+        (config({"tokenFile": "missing"}), "missing: No such file"),
+        ("", "it has no current-context"),
+        (f"users:\n- user: {{token: {TOKEN}", "0:2: this is not a valid YAML object"),
+        (b"a: \xff", "0:1: this is not a valid YAML object in UTF-8"),
+        (f"token: *{TOKEN}", "0:1: this is not a valid YAML object"),
+        ("- 1", "0:1: this is not a valid YAML object"),
+        ("users: [1]", "0: users is not a list of objects"),
     ],
 )
 async def test_an_error_names_its_cause(saved, content, message):
@@ -241,6 +248,11 @@ async def test_no_key_stays_in_a_temporary_file(saved, tmp_path, monkeypatch):
     [
         ("https://k8s.example.com", {}, "", "http://proxy:3128"),
         ("https://k8s.example.com", {}, "other, Example.com", None),
+        ("https://k8s.example.com", {}, "*.example.com", None),
+        ("https://k8s.example.com", {}, "other,*", None),
+        ("https://k8s.example.com", {}, "example.com:443", None),
+        ("https://k8s.example.com", {}, "example.com:6443,ample.com,", "http://proxy:3128"),
+        ("https://example.com", {}, ".example.com", "http://proxy:3128"),
         ("https://10.0.0.7:6443", {}, "10.0.0.0/8", None),
         ("https://127.0.0.2", {}, "", None),
         ("https://localhost:6443", {}, "", None),
@@ -252,28 +264,17 @@ async def test_the_exceptions_apply_only_to_the_proxy_of_the_environment(
     saved, monkeypatch, server, cluster, exceptions, proxy
 ):
     monkeypatch.setenv("https_proxy", "proxy:3128")
+    monkeypatch.setenv("ALL_PROXY", "socks5://all:1")
     monkeypatch.setenv("NO_PROXY", exceptions)
     assert (await Kubeconfig(saved(config(cluster=cluster), url=server)).endpoint()).proxy == proxy
 
 
-@pytest.mark.parametrize("is_trusted", [True, False])
-async def test_an_id_token_is_renewed_only_by_a_trusted_issuer(saved, tmp_path, caplog, is_trusted):
-    answer = {"id_token": FUTURE, "access_token": TOKEN, "refresh_token": TOKEN}
-    caplog.set_level(logging.DEBUG)
-    settings = {**OIDC, "id-token": PAST, "refresh-token": TOKEN}
-    if is_trusted:
-        settings["idp-certificate-authority-data"] = data(AUTHORITY.pem)
+@pytest.mark.parametrize("stored", [{"id-token": PAST}, {}], ids=["expired", "missing"])
+async def test_a_refresh_token_is_left_to_kubectl(saved, tmp_path, stored):
+    settings = {**OIDC, **stored, "refresh-token": TOKEN}
+    settings["idp-certificate-authority-data"] = data(AUTHORITY.pem)
     async with ScriptedServer(server_context(AUTHORITY, tmp_path)) as issuer:
-        issuer.set_object(
-            "/.well-known/openid-configuration", {"token_endpoint": f"{issuer.url}/token"}
-        )
-        issuer.on("POST", "/token", json_reply(answer))
         user = {"auth-provider": {"name": "oidc", "config": settings}}
-        source = Kubeconfig(saved(config(user), url=issuer.url))
-        if is_trusted:
-            assert (await source.endpoint()).authorization == f"Bearer {FUTURE}"
-        else:
-            with pytest.raises(NotConfigured, match="log in again"):
-                await source.endpoint()
-            assert issuer.requests == []
-    assert TOKEN not in caplog.text
+        with pytest.raises(NotConfigured, match="any other kubectl command"):
+            await Kubeconfig(saved(config(user), url=issuer.url)).endpoint()
+        assert issuer.requests == []

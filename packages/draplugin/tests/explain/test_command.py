@@ -93,7 +93,7 @@ def test_invalid_kubeconfig_is_reported(file: Path, capsys: pytest.CaptureFixtur
     file.write_text("clusters: [\n  broken")
     assert main(["explain", "pod", "player", "--kubeconfig", str(file)]) == 2
     (line,) = capsys.readouterr().err.splitlines()
-    assert f"the kubeconfig cannot be used: {file}:2: this is not one valid YAML document" in line
+    assert f"the kubeconfig cannot be used: {file}:2: this is not a valid YAML object" in line
 
 
 def test_explain_reports_objects_that_cannot_be_read_and_explains_the_others(

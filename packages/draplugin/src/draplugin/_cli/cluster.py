@@ -44,7 +44,7 @@ def read(kubeconfig: str | None, context: str | None, namespace: str | None) -> 
     The namespace is `namespace` if that is given, or else the default of the kubeconfig's context
     or of the pod.
     """
-    if kubeconfig is not None and not Path(kubeconfig).is_file():
+    if kubeconfig is not None and not Path(kubeconfig).exists():
         raise UsageError(f"{kubeconfig} is not a kubeconfig file")
     try:
         return asyncio.run(_read(kubeconfig, context, namespace))

@@ -54,12 +54,7 @@ def paths(given: str | Path | None) -> list[Path]:
 def _read(files: list[Path], name: str | None) -> Context:
     if not files:
         raise NotConfigured("there is no kube-config: set KUBECONFIG, or create ~/.kube/config")
-    try:
-        # This import takes half a second, and a pod never needs it.
-        from ._official_loader import load
-    except ModuleNotFoundError as error:
-        raise NotConfigured(
-            f"reading a kubeconfig needs the Python package kubernetes ({error})."
-            ' Install it with "pip install kubernetes".'
-        ) from None
+    # A pod never needs this module, or the YAML parser that it imports.
+    from ._kubeconfig_loader import load
+
     return load(files, name)

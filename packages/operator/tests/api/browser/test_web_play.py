@@ -182,6 +182,6 @@ async def test_a_program_without_an_image_fails_and_no_restart_is_offered(den):
 
     den.ahead = 120
     await den.phone.sees(f"{LONG} has failed. It has not started within two minutes.")
-    await den.phone.sees("Restart", is_there=False)
+    await den.phone.sees(f"Restart {LONG}", is_there=False)
     assert "Back to game" in await den.main_buttons()
     await go_back(den, LONG)

@@ -212,7 +212,6 @@ class _Window:
 
     async def _pair_while_requested(self, window: PairingWindow, request: DesiredWindow) -> None:
         """Pair the device of a request; `set_requests` can abort that."""
-        self._aborted = None
         pairing = asyncio.create_task(self._pair(window, request), name=f"pair {request.device}")
         self._running = request.uid, pairing
         try:
@@ -289,6 +288,7 @@ class _Window:
     async def _pair(self, window: PairingWindow, request: DesiredWindow) -> None:
         device = request.device
         assert device is not None
+        self._aborted = None
         self._set(request, WindowState(approved=device))
         try:
             await self._recorder.begin(request, device)

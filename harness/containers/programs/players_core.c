@@ -1,6 +1,7 @@
 /* A game for RetroArch. A player's gamepad rumbles while its lowest button is down.
  *
- * It prints the same lines as start/sdl.py. The numbers and structures are those of libretro.h.
+ * It prints the same lines as start/sdl.py, and the name of each button that goes down.
+ * The numbers and structures are those of libretro.h.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -9,6 +10,10 @@
 
 enum { PLAYERS = 4, SIDE = 16, FRAMES_PER_SECOND = 20 };
 enum { DEVICE_JOYPAD = 1, JOYPAD_B = 0, RUMBLE_STRONG = 0, GET_RUMBLE_INTERFACE = 23 };
+
+/* In the order of RETRO_DEVICE_ID_JOYPAD_*, and with the names that RetroArch's profiles use. */
+static const char *const BUTTONS[] = {"b", "y", "select", "start", "up", "down", "left", "right",
+                                      "a", "x", "l", "r", "l2", "r2", "l3", "r3"};
 
 struct system_info {
     const char *name, *version, *extensions;
@@ -49,6 +54,19 @@ bool retro_load_game(const void *game)
     return environment(GET_RUMBLE_INTERFACE, &rumble);
 }
 
+static void print_presses(unsigned port)
+{
+    static bool was_down[PLAYERS][sizeof BUTTONS / sizeof *BUTTONS];
+
+    for (unsigned id = 0; id < sizeof BUTTONS / sizeof *BUTTONS; id++) {
+        bool is_down = input_state(port, DEVICE_JOYPAD, 0, id);
+
+        if (is_down && !was_down[port][id])
+            printf("port %u presses %s\n", port + 1, BUTTONS[id]);
+        was_down[port][id] = is_down;
+    }
+}
+
 void retro_run(void)
 {
     static uint16_t pixels[SIDE * SIDE];
@@ -66,6 +84,7 @@ void retro_run(void)
             printf("player%u BTN_SOUTH %d\n", port + 1, is_down);
         }
         was_down[port] = is_down;
+        print_presses(port);
     }
     show(pixels, SIDE, SIDE, SIDE * sizeof *pixels);
     /* Without a screen and without sound, nothing else limits the speed. */

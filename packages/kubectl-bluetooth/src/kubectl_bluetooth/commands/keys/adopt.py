@@ -77,8 +77,9 @@ def adopt(kubectl: Kubectl, terminal: Terminal, device: str, *, discard: bool, y
     if present is not None and is_replaced and not discard:
         aside = _hold(kubectl, present, secrets)
         done += (
-            "\nThe replaced key is held in turn. If the adopted key works, add --discard to this"
-            f" command, which otherwise goes back: kubectl bluetooth adopt {aside}"
+            "\nThe replaced key is held in turn. If the device works now, discard that key:"
+            f"\n  kubectl bluetooth adopt {aside} --discard"
+            f"\nIf it does not work, go back to that key:\n  kubectl bluetooth adopt {aside}"
         )
     if not discard and (present is None or is_replaced):
         stored_keys.put(kubectl, bond, present)

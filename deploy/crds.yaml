@@ -997,7 +997,8 @@ spec:
                 description: The time at which the last connection of the device ended.
                   It is not set while the device is connected. If several disconnected
                   devices match a claim, the device that was connected most recently
-                  is preferred.
+                  is preferred. Among gamepads that were connected within a week of
+                  each other, the first to be paired is preferred.
                 format: date-time
                 type: string
               linkReason:

@@ -2,7 +2,7 @@
 
 import pytest
 from bluetooth_operator.kinds.resources import PERIPHERALS
-from draplugin.kube import EVENTS, PODS, RESOURCECLAIMS
+from draplugin.kube import EVENTS, PODS, RESOURCECLAIMS, RESOURCECLAIMTEMPLATES
 
 from harness.bluetooth.sweep import Recording
 from harness.cluster.plugin import new_namespace
@@ -44,6 +44,15 @@ async def create_pod(keyboard, name, *, admin_access=False):
     claim = keyboard.claim_manifest(name=name)
     await keyboard.api.create(RESOURCECLAIMS, with_admin_access(claim) if admin_access else claim)
     return await keyboard.api.create(PODS, reader(keyboard, name, name))
+
+
+async def create_pod_from_template(keyboard, name):
+    claim = keyboard.claim_manifest(name=name)
+    template = claim | {"kind": RESOURCECLAIMTEMPLATES.kind, "spec": {"spec": claim["spec"]}}
+    await keyboard.api.create(RESOURCECLAIMTEMPLATES, template)
+    pod = reader(keyboard, name)
+    pod["spec"]["resourceClaims"] = [{"name": "controller", "resourceClaimTemplateName": name}]
+    await keyboard.api.create(PODS, pod)
 
 
 async def wait_until_unschedulable(keyboard, name):
@@ -150,7 +159,7 @@ async def test_a_reserved_keyboard_reaches_only_its_namespace(stage, product, no
         try:
             if has_policies:
                 await add_policy(other, node_in_guest)
-                await create_pod(other, "waiting")
+                await create_pod_from_template(other, "waiting")
                 await wait_until_unschedulable(other, "waiting")
             for _ in range(2):  # a restart, during which the other namespace's pod waits
                 await start_reader(owner, asking)
@@ -165,7 +174,11 @@ async def add_policy(keyboard, node):
     node.kubectl("apply", "--server-side", "-f", POLICY)
 
     async def probe():
-        claim = await keyboard.api.create(RESOURCECLAIMS, keyboard.claim_manifest(name="probe"))
+        # The policy changes only the claims that a pod owns.
+        claim = keyboard.claim_manifest(name="probe")
+        owner = {"apiVersion": "v1", "kind": "Pod", "name": "probe", "uid": "probe"}
+        claim["metadata"]["ownerReferences"] = [owner]
+        claim = await keyboard.api.create(RESOURCECLAIMS, claim)
         await keyboard.api.delete(RESOURCECLAIMS, "probe", keyboard.namespace)
         return str(claim["spec"])
 

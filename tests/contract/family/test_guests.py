@@ -262,7 +262,7 @@ HOSTILE = (
 
 def claim_with(red, selectors):
     """Return a claim for Red that takes a guest only after the operator has tried each selector."""
-    claim = red.claim_manifest({"order": "connected"})
+    claim = red.claim_manifest({"order": "connected", "inputs": ["joystick"]})
     claim["metadata"]["annotations"] = {"bluetooth.liken.sh/guests": "controller"}
     (request,) = claim["spec"]["devices"]["requests"]
     own = request.pop("exactly")

@@ -126,11 +126,19 @@ async def test_pair_an_old_keyboard_with_a_pin(
 
     async def on_prompt(prompt: Prompt) -> None:
         prompts.append(prompt)
-        await old_keyboard.type(prompt.code if len(prompts) > mistakes else "1")
+        typing.create_task(type_slowly(prompt.code if len(prompts) > mistakes else "1"))
+
+    async def type_slowly(pin: str) -> None:
+        # After a refusal within half a second, bluetoothd would assume the fixed PIN 0000.
+        await asyncio.sleep(1)
+        await old_keyboard.type(pin)
 
     address = Address(old_keyboard.address)
     await old_keyboard.advertise()
-    async with client.pairing_window(adapter, on_prompt=on_prompt) as window:
+    async with (
+        asyncio.TaskGroup() as typing,
+        client.pairing_window(adapter, on_prompt=on_prompt) as window,
+    ):
         device = await window.pair(address, deadline=TIMEOUT)
     assert (device.bonded, device.trusted) == (True, True)
     shown = [(prompt.kind, len(prompt.code)) for prompt in prompts]

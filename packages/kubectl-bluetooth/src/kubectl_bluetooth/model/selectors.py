@@ -27,7 +27,7 @@ _TOKEN = re.compile(
     |(?P<string>"(?!"")(?:{_ESCAPE}|[^"\\])*+"|'(?!'')(?:{_ESCAPE}|[^'\\])*+')
     |(?P<plain>[0-9]++(?![\w.])|in\b|[=!]=|[<>]=?|[-+*/%()\[\]{{}},:])
     |(?P<name>\w++(?!["']))|\.(?P<method>\w++)(?=\s*\()|\.(?P<field>\w+)|\.\?(?P<optional>\w+)
-    |(?P<and>&&)|(?P<or>\|\|)|(?P<not>!+)|(?P<unknown>.)""",
+    |(?P<and>&&)|(?P<or>\|\|)|(?P<not>!+)|(?P<unknown>[\s\S]+)""",
     re.ASCII | re.VERBOSE,
 )
 _IN_PYTHON = {

@@ -42,7 +42,11 @@ def run(options: argparse.Namespace) -> int:
     """Check all objects; return 1 on errors and, with --strict, on warnings."""
     server = common.server_version(options)
     documents = [document for name in options.files for document in common.read_documents(name)]
-    others = [document for name in options.slices for document in common.read_documents(name)]
+    others = [
+        replace(document, is_unrelated=False)
+        for name in options.slices
+        for document in common.read_documents(name)
+    ]
     context = Context.of((document.object for document in [*documents, *others]), server)
     failures = []
     with limited_cost():

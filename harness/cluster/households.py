@@ -381,7 +381,7 @@ def _write_by_hand(devices: Object, wish: str) -> None:
     more: dict[str, Object] = {"all": {"allocationMode": "All"}, "exactly two": {"count": 2}}
     if wish in more:
         option = dict(devices["requests"][0]["firstAvailable"][-1])
-        del option["name"]
+        del option["name"], option["count"]
         devices["requests"] = [{"name": "pad", "exactly": option | more[wish]}]
 
 

@@ -95,7 +95,8 @@ def _run_for_claims(options: argparse.Namespace, kubectl: Kubectl, terminal: Ter
 
     given["selection"] = Selection(tuple(options.devices), **chosen)
     given["stated"] = frozenset({"device_class", "end_after"} & given.keys())
-    settings = {field.name: given.get(field.name) for field in fields(command.Options)}
+    names = {field.name for field in fields(command.Options)}
+    settings = {name: value for name, value in given.items() if name in names}
     return command.use(kubectl, terminal, command.Options(**settings))
 
 

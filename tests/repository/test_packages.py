@@ -125,9 +125,8 @@ def test_a_package_has_readme_licence_changelog_and_type_marker(folder: str) -> 
     assert (home / "LICENSE").read_text() == (PACKAGES.parent / "LICENSE").read_text()
     fragments = [path.name for path in (home / "changelog.d").iterdir() if path.suffix == ".md"]
     for fragment in fragments:
-        assert re.fullmatch(r"[\w.-]+\.(upgrade|added|changed|fixed|removed)\.md", fragment), (
-            fragment
-        )
+        pattern = r"([a-d]-[\w.-]+\.upgrade|[\w.-]+\.(added|changed|fixed|removed))\.md"
+        assert re.fullmatch(pattern, fragment), f"see docs/contributing/README.md: {fragment}"
 
 
 @pytest.mark.parametrize("folder", FOLDERS)

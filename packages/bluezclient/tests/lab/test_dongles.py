@@ -45,8 +45,8 @@ async def test_an_adapter_with_another_index_keeps_its_bonds(
     await until_reason(client, adapter, pad, Reason.ADAPTER_REMOVED)
     await dualsense.vanish()
 
-    with Dongle() as other:
-        state = await client.until(lambda s: bool(s.adapters), TIMEOUT)
+    with Dongle(index=int(adapter.path.removeprefix("/org/bluez/hci"))) as other:
+        state = await client.until(lambda s: adapter.path in s.adapters, TIMEOUT)
         [found] = state.adapters.values()
         assert found.path == adapter.path
         assert found.address != adapter.address

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import gc
 
 from harness.vm import IN_GUEST
@@ -12,6 +11,7 @@ pytest_plugins: list[str] = [
     "harness.collection",
     "harness.seeds",
     "harness.random_waits",
+    "harness.shared.event_loop",
     "harness.vm.plugin",
     "harness.cluster.plugin",
     "harness.scenario.guest_programs",
@@ -34,11 +34,6 @@ if not IN_GUEST:
         suppress_health_check=[hypothesis.HealthCheck.too_slow],
     )
     hypothesis.settings.load_profile("repository")
-
-
-def pytest_configure() -> None:
-    """Keep looptime from creating an event loop for synchronous tests, which would stay open."""
-    asyncio.set_event_loop(None)
 
 
 def pytest_collection() -> None:

@@ -14,7 +14,7 @@ from demo.cues import Cue
 from demo.printer import StepPrinter
 from demo.watch import DemoError
 from harness.cluster.controlplane import ControlPlane
-from harness.vm.terminal import Terminal
+from harness.shared.terminal import Terminal
 from tools.picture import screen_lines
 
 GAME = "demo/game.yaml"

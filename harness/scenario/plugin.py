@@ -15,7 +15,7 @@ from kubectl_bluetooth.commands.pair.digits import large
 from harness.bluetooth.controllers import Keyboard, OldKeyboard
 from harness.cluster.node.runner import Node
 from harness.scenario.scenario import Scenario
-from harness.vm.terminal import Terminal
+from harness.shared.terminal import Terminal
 
 # As long as a pairing window. An emulated machine needs seconds for each start of kubectl.
 _SECONDS = 180.0

@@ -11,8 +11,8 @@ from typing import Any
 
 from harness.cluster.client import ApiClient
 from harness.cluster.kubectl import Kubectl
+from harness.shared.terminal import Terminal
 from harness.stock.devices import Device
-from harness.vm.terminal import Terminal
 from harness.waiting import wait_until
 
 NAME = "stock"

@@ -15,7 +15,7 @@ from bluezclient.storage import Bond, reason_to_refuse
 from kubectl_bluetooth.commands.keys import bluez_info
 
 from harness.cluster.namespace import create_namespace
-from harness.vm.terminal import Terminal
+from harness.shared.terminal import Terminal
 from tools.manifests import CRDS, INSTALL
 
 from .conftest import APPLY

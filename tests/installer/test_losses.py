@@ -4,7 +4,7 @@ import os
 
 import pytest
 
-from harness.vm.terminal import Terminal
+from harness.shared.terminal import Terminal
 
 pytestmark = [pytest.mark.api, pytest.mark.timeout(900)]
 

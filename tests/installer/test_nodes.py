@@ -8,7 +8,7 @@ import subprocess
 import pytest
 
 from harness.scenario.installer import tags
-from harness.vm.terminal import Terminal
+from harness.shared.terminal import Terminal
 
 pytestmark = [pytest.mark.api, pytest.mark.timeout(900)]
 

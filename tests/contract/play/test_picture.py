@@ -19,8 +19,8 @@ from harness.scenario.plugin import Plugin, expect, succeed
 from harness.scenario.scenario import Scenario
 from harness.scenario.stage import Stage
 from harness.scenario.steps import READER
+from harness.shared.terminal import Terminal
 from harness.vm.machines import RESULTS
-from harness.vm.terminal import Terminal
 from tools.picture import COLUMNS
 
 from .test_conversion import deploy_reader, python, reads

@@ -7,9 +7,8 @@ from bluezclient import Address, Device
 from bluezclient._pairing.agent import AGENT_PATH, Agent, Approval, PromptKind
 from dbus_fast import Message, MessageType
 
-from harness.waiting import until
-
 from .conftest import restart
+from .shared.waiting import until
 
 BLUETOOTHD = ":1.7"
 PAD, STRANGER = Address("A0:AB:51:33:B7:12"), Address("A0:AB:51:33:B7:13")

@@ -24,9 +24,8 @@ from bluezclient.kernel import with_blocks
 from bluezclient.testing import FakeBluez, Peer
 from rich.console import Console
 
-from harness import waiting
-
 from .conftest import ADAPTER, PAD
+from .shared import waiting
 from .test_storage import KEY, PAD_CACHE, PAD_INFO, bond, place
 
 until = partial(waiting.until, seconds=45)

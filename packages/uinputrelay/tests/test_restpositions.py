@@ -10,8 +10,6 @@ from uinputrelay import AbsInfo, Snapshot
 from uinputrelay._kernel.restpositions import StillPeriods, rest_positions
 from uinputrelay._kernel.state import State
 
-from harness.tiers import first_is_quick
-
 X, Y, Z, RX, RY, RZ, RUDDER, GAS, BRAKE, HAT0X, PRESSURE = 0, 1, 2, 3, 4, 5, 7, 9, 10, 16, 24
 THROTTLE, WHEEL, HAT0Y = 6, 8, 17
 U8, U10, U16, S16 = (0, 255), (0, 1023), (0, 65535), (-32768, 32767)
@@ -158,7 +156,9 @@ DUALSENSE = _pad(X=(128, U8), Y=(128, U8), RX=(128, U8), RY=(128, U8), Z=(0, U8)
 AT_REST = dict.fromkeys(STICKS, 128) | dict.fromkeys(TRIGGERS, 0)
 
 
-@pytest.mark.parametrize("positions", first_is_quick([(0, 128, 255), (0, 100, 128, 255)]), ids=str)
+@pytest.mark.parametrize(
+    "positions", [(0, 128, 255), pytest.param((0, 100, 128, 255), marks=pytest.mark.ci)], ids=str
+)
 def test_nothing_that_a_player_holds_becomes_a_rest_position(positions) -> None:
     """Neither at the first reading, nor for a long time, nor if an earlier release has stored it."""
     for values in product(positions, repeat=len(AT_REST)):

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Coroutine, Sized
 from typing import Any
 
-from harness.waiting import until
+from .shared.waiting import until
 
 
 async def give_up(call: Coroutine[Any, Any, object], arrivals: Sized) -> None:

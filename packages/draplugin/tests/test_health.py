@@ -11,11 +11,10 @@ from draplugin.driver._health import HealthFeed
 from draplugin.driver._wire import SocketServer
 from draplugin.testing import FakeKubelet
 
-from harness.waiting import until
-
 from .builders import DRIVER, NODE
 from .driver import Fortune, make
 from .scripted import ScriptedServer
+from .shared.waiting import until
 
 GOOD = DeviceHealth(NODE, "cookie-1", True)
 BAD = DeviceHealth(NODE, "cookie-1", False, "broken", timeout=20)

@@ -18,11 +18,10 @@ from pathlib import Path
 import pytest
 from draplugin.testing import FakeKubelet, PreparedDevice, PrepareFailed, UnprepareFailed
 
-from harness.waiting import until
-
 from . import killable_driver
 from .builders import DRIVER, claim_object, claim_path, ref
 from .scripted import ScriptedServer
+from .shared.waiting import until
 
 TREE = Path(__file__).parent
 Devices = dict[str, tuple[PreparedDevice, ...]]

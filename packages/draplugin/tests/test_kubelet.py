@@ -23,9 +23,8 @@ from draplugin.driver._wire import (
 )
 from draplugin.testing import FakeKubelet, PrepareFailed, Timings, UnprepareFailed
 
-from harness.waiting import until
-
 from .builders import DRIVER, NODE, ref
+from .shared.waiting import until
 
 # The pauses are short. The timeouts are long, because the tests count calls, and a slow machine
 # would add a retry.

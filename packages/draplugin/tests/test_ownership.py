@@ -6,10 +6,9 @@ import pytest
 from draplugin import SlicePublisher
 from draplugin.driver.slices import _ownership as ownership
 
-from harness.waiting import until
-
 from .builders import DRIVER, NODE
 from .scripted import json_reply, status, stream
+from .shared.waiting import until
 
 SLICES = "/apis/resource.k8s.io/v1/resourceslices"
 NODE_REFERENCE = [{"kind": "Node", "uid": "node-uid"}]

@@ -13,12 +13,11 @@ from draplugin import Claim, Plugin, Prepared, cdi
 from draplugin.kube import Forbidden
 from draplugin.testing import FakeKubelet, PreparedDevice, PrepareFailed
 
-from harness.waiting import until
-
 from .builders import DRIVER, NODE, claim_object, claim_path, ref
 from .driver import Fortune, make
 from .giving_up import give_up
 from .scripted import ScriptedServer, status
+from .shared.waiting import until
 
 
 async def test_prepare_returns_a_cdi_id_and_writes_the_file(

@@ -24,12 +24,11 @@ from draplugin.parameters import ParameterError, decode
 from draplugin.testing import FakeKubelet, PrepareFailed, UnprepareFailed
 from draplugin.testing._pluginclient import PluginClient
 
-from harness.waiting import until
-
 from .builders import DRIVER, NODE, claim_object, claim_path, ref
 from .driver import Fortune, make
 from .giving_up import give_up
 from .scripted import ScriptedServer, json_reply, status
+from .shared.waiting import until
 
 
 async def test_cdi_file_is_written_again_after_reboot(

@@ -16,10 +16,9 @@ from draplugin import Device, SlicePublisher
 from draplugin.driver.slices._plan import split
 from draplugin.kube import Backoff
 
-from harness.waiting import until
-
 from .builders import DRIVER, NODE
 from .scripted import ScriptedServer, status, stream
+from .shared.waiting import until
 
 SLICES = "/apis/resource.k8s.io/v1/resourceslices"
 NODE_PATH = f"/api/v1/nodes/{NODE}"

@@ -13,11 +13,10 @@ from draplugin import PrometheusRecorder, cdi
 from draplugin.testing import FakeKubelet, PrepareFailed
 from prometheus_client import CollectorRegistry
 
-from harness.waiting import until
-
 from .builders import DRIVER, claim_object, claim_path, ref
 from .driver import Fortune, make
 from .scripted import ScriptedServer, json_reply
+from .shared.waiting import until
 
 EVENTS = "/apis/events.k8s.io/v1/namespaces/default/events"
 

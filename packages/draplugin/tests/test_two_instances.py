@@ -4,10 +4,9 @@ import asyncio
 import fcntl
 from unittest.mock import Mock
 
-from harness.waiting import until
-
 from .builders import DRIVER, claim_object, claim_path, ref
 from .driver import Fortune, make
+from .shared.waiting import until
 
 
 async def test_the_new_one_refuses_a_device_that_the_old_one_is_still_preparing(

@@ -13,11 +13,10 @@ from draplugin.driver import _orphans as orphans
 from draplugin.driver import claims
 from draplugin.testing import PrepareFailed, UnprepareFailed
 
-from harness.waiting import until
-
 from .builders import DRIVER, NODE, claim_object, claim_path, ref
 from .driver import make
 from .scripted import status
+from .shared.waiting import until
 
 WHITE = {"desk": "white", "hall": "white"}
 CLAIM = Claim(

@@ -11,11 +11,10 @@ from aiohttp import web
 from draplugin import Plugin, Prepared, cdi
 from draplugin.testing import FakeKubelet, UnprepareFailed
 
-from harness.waiting import until
-
 from .builders import DRIVER, claim_object, claim_path, ref
 from .driver import Fortune
 from .scripted import ScriptedServer, json_reply
+from .shared.waiting import until
 
 UID = ref().uid
 

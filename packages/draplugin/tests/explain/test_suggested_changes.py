@@ -9,7 +9,7 @@ from draplugin.explain._cluster import read_cluster
 from draplugin.explain._extended import counts
 from draplugin.explain._report import explain
 
-from harness.waiting import wait_until
+from ..shared.waiting import wait_until
 
 WORKING = """
 apiVersion: v1

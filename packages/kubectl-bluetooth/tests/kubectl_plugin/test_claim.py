@@ -102,6 +102,7 @@ def test_a_colour_leaves_the_player_of_the_preset(claim):
     assert parameters["lights"] == {"player": 1, "color": "#00ff00"}
 
 
+@pytest.mark.repository
 def test_the_sample_game_has_the_parameters_of_use():
     sample = Path(__file__).parents[4] / "deploy/samples/game"
     device_class = yaml.safe_load((sample / "deviceclass.yaml").read_text())

@@ -4,7 +4,7 @@ from unittest.mock import Mock
 
 import pytest
 from kubectl_bluetooth.cluster.kubectl import KubectlError
-from kubectl_bluetooth.commands.test import pod, probe
+from kubectl_bluetooth.commands.test import pod
 from kubectl_bluetooth.commands.test.command import _how_to_stop, _started_pod, obstacle
 from kubectl_bluetooth.commands.test.device_test import PROMPTS, DeviceTest
 from kubectl_bluetooth.model.objects import Peripheral
@@ -130,7 +130,10 @@ def test_a_user_who_cannot_exec_reads_a_log_with_hidden_keys():
     assert reader[0] == "logs"
 
 
+@pytest.mark.repository
 def test_a_log_reveals_neither_the_keys_nor_the_length_of_a_password():
+    from kubectl_bluetooth.commands.test import probe  # needs inputid, which only the image has
+
     hider = probe.KeyHider()
     typed = [
         hider.hide([(f"KEY_{letter}", 1), (f"KEY_{letter}", 0)], now=position / 4)

@@ -16,14 +16,12 @@ import pytest
 from kubectl_bluetooth import problem
 from kubectl_bluetooth.cluster.kubectl import Object
 
-from harness.tiers import first_is_quick
-
 from .conftest import objects
 
 if sys.platform == "win32":
     pytest.skip("Windows has no pseudo-terminals of this kind", allow_module_level=True)
 
-from harness.vm.terminal import Terminal
+from ..shared.terminal import Terminal
 
 REQUESTS, PERIPHERALS = objects("PairingRequest"), objects("Peripheral")
 PAIRED = REQUESTS["Paired Paired"]
@@ -124,7 +122,9 @@ def test_the_first_output_comes_before_any_slow_import(start: Start) -> None:
     assert len(own) <= MOST_OWN_MODULES, own
 
 
-@pytest.mark.parametrize("columns", first_is_quick([60, 80, 200]))
+@pytest.mark.parametrize(
+    "columns", [60, *(pytest.param(wider, marks=pytest.mark.ci) for wider in (80, 200))]
+)
 def test_one_key_pairs_a_device(start: Start, columns: int) -> None:
     scenario = [after("create", SEEN), after(PAD, REQUESTS["Open Pairing"], PAIRED), *END]
     session = start(scenario, "pair", columns=columns)

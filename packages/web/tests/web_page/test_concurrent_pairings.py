@@ -8,8 +8,7 @@ from bluetooth_web.views import DiscoveredDevice
 from draplugin.kube import SECRETS
 from kubectl_bluetooth.model.objects import SeenDevice
 
-from harness.waiting import until
-
+from ..shared.waiting import until
 from .conftest import DEN, HEARD, OTHER_PAD, PAD, SESSION, SETTINGS, login, request
 from .memory_api import CREATED
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import base64
 import json
 import random
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -63,6 +63,12 @@ REMOTE_NODE = Snapshot(
     types={EV_SYN: (), EV_KEY: (28, 103, 0x110), EV_REL: (0, 1)},
 )
 INFO = b"[General]\nName=DualSense Wireless Controller\nClass=0x002508\nServices=" + HID.encode()
+
+
+def first_is_quick(values: Iterable[object]) -> list[object]:
+    """Return values for `parametrize`. The first runs in `./dev test`, and the others in CI."""
+    first, *others = values
+    return [first, *(pytest.param(value, marks=pytest.mark.ci) for value in others)]
 
 
 def pad(**changes: Any) -> Device:

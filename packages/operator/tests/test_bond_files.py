@@ -14,10 +14,9 @@ from bluetooth_operator.bonds.restore_at_start import write_bonds
 from bluetooth_operator.kinds.ledger import Ledger, StoredPairing, digests
 from bluezclient.storage import read_bond
 
-from harness.waiting import until
-
 from .bond_worlds import files
 from .conftest import PAD, RADIO
+from .shared.waiting import until
 
 KEY = (RADIO, PAD)
 

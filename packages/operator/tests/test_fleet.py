@@ -12,8 +12,7 @@ from bluezclient import Address
 from bluezclient.testing import Peer
 from draplugin.kube import SECRETS
 
-from harness.tiers import first_is_quick
-
+from .conftest import first_is_quick
 from .simulation import bluetoothd
 from .simulation.bluetoothd import ADAPTER, DEVICE
 from .simulation.fleet import Pad, secret_of, until

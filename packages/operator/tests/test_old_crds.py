@@ -8,7 +8,8 @@ from bluetooth_operator.doctor import checks, schemas
 from bluetooth_operator.doctor.facts import Cluster, Facts
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
 
-CRDS = Path(__file__).parents[3] / "deploy/crds"
+pytestmark = pytest.mark.repository
+CRDS = Path(__file__).parent / "../../../deploy/crds"
 
 
 def crd_without(resource, path=""):

@@ -27,7 +27,7 @@ from .test_le_devices import kernel
 from .test_peripherals import conditions
 from .wiring import action_handler
 
-INSTALLER = Path(__file__).parents[3] / "deploy/installer/node.sh"
+INSTALLER = Path(__file__).parent / "../../../deploy/installer/node.sh"
 UP = CountedRadio(index=0, address=RADIO)
 HUNG = RadioFaults(unresponsive=frozenset({RADIO}), to_reset=frozenset({RADIO}))
 
@@ -131,6 +131,7 @@ def test_a_radio_that_has_failed_late_is_not_called_unplugged(build):
     ("state", "faults"),
     [("silent", NO_FIRMWARE), ("answered", FAILED_LATE), ("unconfigured", NO_ADDRESS)],
 )
+@pytest.mark.repository
 def test_the_installer_gives_the_same_advice(state, faults):
     (radio,) = faults.not_set_up
     script = f'. "$0"; radio_state() {{ echo {state}; }}; set_up_advice {radio.index}'

@@ -7,8 +7,7 @@ import pytest
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from draplugin.kube import SECRETS
 
-from harness.tiers import first_is_quick
-
+from .conftest import first_is_quick
 from .simulation.fleet import until
 from .simulation.server import Server
 

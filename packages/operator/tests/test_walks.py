@@ -15,8 +15,7 @@ from pathlib import Path
 import looptime
 import pytest
 
-from harness.tiers import first_is_quick
-
+from .conftest import first_is_quick
 from .simulation.fleet import Fleet
 from .simulation.guests import GuestWalk
 from .simulation.walk import Walk

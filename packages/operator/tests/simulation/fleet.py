@@ -17,8 +17,7 @@ from bluezclient import Address
 from bluezclient.testing import Peer
 from draplugin.kube import SECRETS, AlreadyExists
 
-from harness import waiting
-
+from ..shared import waiting
 from .bluetoothd import ADAPTER, DEVICE, key_in
 from .node import Node
 from .server import Server

@@ -11,6 +11,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from functools import cache
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import nox
 
@@ -47,6 +48,7 @@ FOLDERS = [f"packages/{name}{EXTRAS.get(name, '')}" for name in PACKAGES]
 # For uv. The variable of hatch makes packages/uinputrelay/hatch_build.py fail if it cannot compile.
 PINNED = {**lock_file.for_uv(), "HATCH_BUILD_HOOK_ENABLE_CUSTOM": "true"}
 SHARED = ROOT / ".nox" / "shared"
+BUILT = ROOT / ".nox" / "wheels"
 # pytest loads these plugins by name, so no code imports them.
 DEPTRY_IGNORES = "DEP002=pytest-asyncio|pytest-timeout"
 UNIT = "not (lab or api or cluster or vm or oracles or images or release)"
@@ -101,20 +103,36 @@ def run(session: nox.Session, program: str, *arguments: str | Path, **variables:
 _built: dict[str, str] = {}
 
 
+def _build(session: nox.Session, name: str, source: Path, out: Path) -> str:
+    """Build a source archive and from that a wheel. Return the wheel as a requirement."""
+    command = ("uv", "build", "--quiet", "--clear", f"--out-dir={out}")
+    session.run(*command, source, external=True, env=PINNED)
+    (wheel,) = out.glob("*.whl")
+    return f"{wheel}{EXTRAS.get(name, '')}"
+
+
 def wheels(session: nox.Session, *names: str) -> list[str]:
     """Return wheels of these packages as requirements. Each is built once in a run of nox."""
 
     def build(name: str) -> str:
-        out = ROOT / ".nox" / "wheels" / name
-        command = ("uv", "build", "--quiet", "--wheel", "--clear", f"--out-dir={out}")
-        session.run(*command, f"packages/{name}", external=True, env=PINNED)
-        (wheel,) = out.glob("*.whl")
-        return f"{wheel}{EXTRAS.get(name, '')}"
+        return _build(session, name, ROOT / "packages" / name, BUILT / name)
 
     missing = [name for name in names if name not in _built]
     with ThreadPoolExecutor() as pool:
         _built.update(zip(missing, pool.map(build, missing), strict=True))
     return [_built[name] for name in names]
+
+
+def oldest_siblings(session: nox.Session, package: str) -> list[str]:
+    """Return wheels of the oldest versions of the other packages that this package allows."""
+    with TemporaryDirectory() as folder:
+        run(session, "python", "-m", "tools.oldest_siblings", package, folder)
+        earlier = {
+            source.name: _build(session, source.name, source, BUILT / f"oldest-{source.name}")
+            for source in Path(folder).iterdir()
+        }
+    current = [name for name in PACKAGES[package] if name not in earlier]
+    return [*earlier.values(), *wheels(session, *current)]
 
 
 @nox.session(venv_backend="none", tags=["units"])
@@ -185,20 +203,26 @@ def _environment(session: nox.Session, name: str, version: str) -> dict[str, str
 
 
 def _test_alone(session: nox.Session, venv: dict[str, str], package: str, *ignored: str) -> None:
-    folder = f"packages/{package}/tests"
-    others = [f"--ignore={folder}/{name}" for name in ("api", "cluster", "lab", *ignored)]
-    pytest = f"{venv['VIRTUAL_ENV']}/bin/pytest"
-    session.run(pytest, "-m", UNIT, folder, *others, *session.posargs, env=venv)
+    """Run pytest in the source archive that `wheels` has built, outside of the repository."""
+    (archive,) = (BUILT / package).glob("*.tar.gz")
+    options = [f"--ignore=tests/{name}" for name in ignored]
+    with TemporaryDirectory() as folder:
+        session.run("tar", "-xf", archive, "-C", folder, "--strip-components=1", external=True)
+        with session.chdir(folder):
+            session.run(f"{venv['VIRTUAL_ENV']}/bin/pytest", *options, *session.posargs, env=venv)
 
 
 @nox.session(venv_backend="none", tags=["units"])
 @nox.parametrize("package", [nox.param(name, id=name) for name in PACKAGES])
 def tests(session: nox.Session, package: str) -> None:
-    """Run the unit tests of one package, alone from its wheel, on the oldest and newest Python."""
+    """Test one package's source archive with the oldest Python and siblings, then the newest."""
     peers = group("kubectl") if package == "draplugin" else ()
-    requirements = (*group("test"), *peers, *wheels(session, package, *PACKAGES[package]))
-    for version in PYTHONS:
+    tools = (f"--group=packages/{package}/pyproject.toml:test", *peers)
+    siblings = (oldest_siblings(session, package), wheels(session, *PACKAGES[package]))
+    for version, others in zip(PYTHONS, siblings, strict=True):
         venv = _environment(session, f"tests-{package}", version)
+        # uv asks no index for a package whose file is on the command line.
+        requirements = (*tools, *wheels(session, package), *others)
         session.run("uv", "pip", "install", "--quiet", *requirements, env=venv | PINNED)
         _test_alone(session, venv, package)
 

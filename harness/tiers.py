@@ -110,12 +110,6 @@ def is_selected(test: str, markers: Markers, name: str) -> bool:
     return (name, own) == (HOST, QUICK) or _is_in(test, shards()[name].repeats)
 
 
-def first_is_quick(values: Iterable[object]) -> list[object]:
-    """Return values for `parametrize`. The first runs in `./dev test`, and the others in CI."""
-    first, *others = values
-    return [first, *(pytest.param(value, marks=pytest.mark.ci) for value in others)]
-
-
 def require_kernel(config: pytest.Config, running: str) -> None:
     """Fail the test run if its shard needs another kernel than `running`, such as 5.10.0-32."""
     name = config.getoption("shard", None)

@@ -51,7 +51,11 @@ def last_release(package: str) -> str:
 
 def released_version(package: str) -> str | None:
     """Return the version in the last release of a package, or None if the package is new."""
-    revision = last_release(package)
+    return version_at(package, last_release(package))
+
+
+def version_at(package: str, revision: str) -> str | None:
+    """Return the version of a package in a tag or commit, or None if that lacks the package."""
     for path in git("ls-tree", "-r", "--name-only", revision, f"packages/{package}/src").split():
         if Path(path).match("src/*/__init__.py"):
             return _version_in(git("show", f"{revision}:{path}"))

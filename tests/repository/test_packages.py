@@ -7,11 +7,13 @@ import tomllib
 from pathlib import Path
 
 import pytest
+from hatchling.builders.sdist import SdistBuilder
 from kubectl_bluetooth.model.operator_release import OLDEST_OPERATOR
 from packaging.requirements import Requirement
 from packaging.version import Version
 
 from tools.compatibility.examples import previous_release
+from tools.oldest_siblings import oldest_versions
 
 PACKAGES = Path(__file__).parents[2] / "packages"
 FOLDERS = (
@@ -74,6 +76,7 @@ def test_a_requirement_allows_the_current_version_and_no_incompatible_one(
 ) -> None:
     current = version(dependency)
     assert requirement.specifier.contains(current), f"{folder}: {dependency} is {current}"
+    assert oldest_versions(folder)[dependency] <= current
     # Before 1.0 a new minor version may break its users (SemVer 2.0.0, 4).
     next_ = f"0.{current.minor + 1}.0" if current.major == 0 else f"{current.major + 1}.0.0"
     assert not requirement.specifier.contains(next_), f"{folder} would allow {dependency} {next_}"
@@ -99,18 +102,22 @@ def module(folder):
 
 
 @pytest.mark.parametrize("folder", FOLDERS)
-def test_the_unit_tests_of_a_package_import_no_package_that_it_does_not_depend_on(folder):
-    """`./dev nox -s tests` runs them with only the package's wheel and its dependencies."""
+def test_a_source_archive_has_tests_that_import_only_what_the_package_depends_on(folder):
+    """`./dev nox -s tests` runs them, but only before a release."""
     installed = {folder, *(dependency for dependency, _ in internal_dependencies(folder))}
-    # tools.compatibility imports every package.
-    missing = ["tools.compatibility", *(module(other) for other in set(FOLDERS) - installed)]
+    missing = ["harness", "tools", *(module(other) for other in set(FOLDERS) - installed)]
     statement = re.compile(rf"^(?:from|import) ({'|'.join(missing)})\b", re.MULTILINE)
-    tests = PACKAGES / folder / "tests"
+    archive = {
+        file.distribution_path: Path(file.path)
+        for file in SdistBuilder(str(PACKAGES / folder)).recurse_included_files()
+    }
+    tests = [path for path in archive if re.fullmatch(r"tests/.*\.py", path)]
+    assert tests
+    assert archive["pytest.toml"].samefile(PACKAGES.parent / "harness/shared/archive.toml")
     found = [
-        f"{path.relative_to(tests)} imports {imported}"
-        for path in tests.rglob("*.py")
-        if path.relative_to(tests).parts[0] not in ("api", "cluster", "lab")
-        for imported in statement.findall(path.read_text())
+        f"{path} imports {imported}"
+        for path in tests
+        for imported in statement.findall(archive[path].read_text())
     ]
     assert not found
 

@@ -22,6 +22,7 @@ from bluetooth_operator.plan.usage.devices_delaying_restart import devices_in_us
 from bluetooth_operator.world import Preparation
 from bluezclient import Address
 from draplugin import Allocation, Claim, ClaimRef, OpaqueConfig, Toleration
+from inputid.codes import EV_ABS, EV_KEY, EV_REL
 from uinputrelay import Axis, Observed, PeripheralState
 from uinputrelay import Lights as RelayLights
 
@@ -45,6 +46,7 @@ PARAMETERS = Parameters(
 CLASSES = {"pads": (f"has({ATTRIBUTES}.input)",)}
 LISTED = DevicePolicies(CLASSES, are_listed=True, are_current=True)
 WITH_LETTERS = replace(PAD_NODE, types={**PAD_NODE.types, 1: (16, 17, 0x130, 0x131)})
+BTN_LEFT = 0x110
 NUMBERS = {RED: 7, BLUE: 8, FRIEND: 9}
 
 
@@ -321,6 +323,16 @@ def test_the_relay_forwards_only_the_buttons_and_sticks_of_a_guest_with_the_clai
     assert {number.address for number in desired_state(world).reserved} == {RED.colons}
 
 
+@pytest.mark.parametrize("inputs", [None, frozenset({"joystick", "mouse"})])
+def test_a_guest_gives_only_the_events_of_a_joystick_whatever_the_claim_asks_for(inputs):
+    keys = (BTN_LEFT, *PAD_NODE.types[EV_KEY])
+    with_mouse = replace(PAD_NODE, types={**PAD_NODE.types, EV_KEY: keys, EV_REL: (0, 1)})
+    host = replace(claimed(BLUE), parameters=replace(PARAMETERS, inputs=inputs))
+    game = {"prepared": (host,), "allocated": (allocated(GAME, BLUE.dashes),)}
+    (node,) = entry(household(nodes=(with_mouse,), blue=with_mouse, **game)).nodes
+    assert node.types == {EV_KEY, EV_ABS}
+
+
 PLAYING = {FRIEND: waiting_for(RED) | {"seat": RED.colons}, RED: {"seat": FRIEND.colons}}
 STATES = {
     "it plays": ({"states": PLAYING}, ("True", "Playing"), 1, (1,)),
@@ -361,6 +373,33 @@ async def test_the_next_pod_keeps_the_order_of_a_guest_and_a_claimed_gamepad():
     config = (OpaqueConfig("FromClaim", names.DRIVER, CHANGING),)
     devices = await handler.prepare(Claim("games", "kart", "c9", given, config))
     assert [device.device for device in devices] == [FRIEND.dashes, BLUE.dashes]
+
+
+# The players of the programs that ran one after another -> the players of the next game.
+EVENINGS = {
+    "a film between two games": ([(FRIEND, BLUE, RED), (RED,)], (FRIEND, BLUE, RED)),
+    "the later game decides": ([(FRIEND, BLUE, RED), (BLUE, RED, FRIEND)], (BLUE, RED, FRIEND)),
+    "a smaller game in between": ([(FRIEND, BLUE, RED), (RED, BLUE)], (RED, BLUE, FRIEND)),
+}
+
+
+@pytest.mark.parametrize(("earlier", "expected"), EVENINGS.values(), ids=EVENINGS)
+async def test_the_order_of_the_players_outlasts_the_programs_in_between(earlier, expected):
+    def all_on(players):
+        prepared = tuple(claimed(pad, place=place) for place, pad in enumerate(players))
+        world = household(prepared=prepared, states={FRIEND: {}})
+        on = {path: replace(pad, connected=True) for path, pad in world.bluez.devices.items()}
+        return replace(world, bluez=replace(world.bluez, devices=on))
+
+    handler = controller_handler(lambda: world)
+    for players in earlier:
+        world = all_on(players)
+        await handler.unprepare(GAME)
+    world = all_on(())
+    given = tuple(Allocation("pad", names.DRIVER, "node-1", pad.dashes) for pad in NUMBERS)
+    config = (OpaqueConfig("FromClaim", names.DRIVER, CHANGING),)
+    devices = await handler.prepare(Claim("games", "kart", "c9", given, config))
+    assert [device.device for device in devices] == [pad.dashes for pad in expected]
 
 
 def test_one_event_names_a_loan_and_no_later_change_of_the_guest_repeats_it():

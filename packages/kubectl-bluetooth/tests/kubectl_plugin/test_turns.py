@@ -130,6 +130,7 @@ SWITCHES = {
     "an owner with --force": (home("red", game=stopped(), kodi=App(has="red", metadata=OWNED)), None, YES | {"force": True}, "stop kodi, start game 1", 0, ""),
     "a StatefulSet that keeps its volumes": (home("red", game=stopped(), kodi=App(has="red", **KEEPS)), None, YES, "stop kodi, start game 1", 0, ""),
     "one that would lose them": (home("red", game=stopped(), kodi=App(has="red", **DELETES)), None, YES | {"force": True}, "", 3, RETAIN),
+    "it also has an owner": (home("red", game=stopped(), kodi=App(has="red", metadata=OWNED, **DELETES)), None, YES | {"force": True}, "", 3, RETAIN),
     "the same in a dry run": (home("red", game=stopped(), kodi=App(has="red", **DELETES)), None, {"dry_run": True}, "", 3, RETAIN),
     "the same while it waits": (home("red blue", **FILM, doom=App(**DELETES)), None, YES | {"force": True}, "", 3, RETAIN),
     "another program can stop instead": (home("red blue", game=stopped(), doom=App(has="red"), kodi=App(has="blue", **DELETES)), None, YES, "stop doom, start game 1", 0, ""),
@@ -196,6 +197,22 @@ def test_no_caller_can_carry_out_a_step_that_deletes_volumes(run):
         turns.run(kubectl, terminal, now, [turns.Stop(found, 1, "") for found in now.workloads])
 
     check(run(home("red", game=App(), kodi=App(**DELETES)), None, stopping), "", 3, RETAIN)
+
+
+OWNER = App(has="blue", metadata=OWNED)
+LOSER = App(has="red", **DELETES)
+# In each household, one more refusal applies to the steps, and --force overrides that one.
+TWO_REFUSALS = {
+    "another holder has an owner": {"game": stopped("2"), "doom": OWNER, "kodi": LOSER},
+    "the holders in the other order": {"game": stopped("2"), "doom": LOSER, "kodi": OWNER},
+    "the game has an owner": {"game": stopped("2", metadata=OWNED), "kodi": LOSER},
+    "a Job waits": {"game": stopped("2"), "kodi": LOSER, "backup": JOB},
+}
+
+
+@pytest.mark.parametrize("apps", TWO_REFUSALS.values(), ids=TWO_REFUSALS)
+def test_a_weaker_refusal_never_hides_the_one_about_volumes(run, apps):
+    check(run(home("red blue", **apps), None, switching(yes=True, force=True)), "", 3, RETAIN)
 
 
 ADVICE = {

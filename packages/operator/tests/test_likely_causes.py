@@ -6,6 +6,7 @@ import pytest
 from bluetooth_operator.kinds.reasons import Reason
 from bluetooth_operator.plan.claims.resource_slice import devices
 from bluetooth_operator.plan.plan import plan
+from bluetooth_operator.plan.radio_ownership import local_radios
 from bluetooth_operator.plan.radios.adapters import _conditions
 from bluetooth_operator.plan.usage.connecting import connections
 from bluetooth_operator.world import MissingInputNode, PairingFailure
@@ -99,7 +100,7 @@ def test_a_second_radio_with_the_same_address_is_named_and_the_first_stays_ready
     world = replace(build.world(), kernel_radios={"hci0": RADIO, "hci1": second})
     found = {
         each.type: each
-        for each in _conditions(world, world.objects.adapters[RADIO], world.radios()[RADIO])
+        for each in _conditions(world, world.objects.adapters[RADIO], local_radios(world)[RADIO])
     }
     assert found["Ready"].status == "True"
     assert ("AddressInUse" in found and "Unplug hci1." in found["AddressInUse"].message) is is_named

@@ -12,6 +12,7 @@ from bluetooth_operator.kinds.resources import ADAPTERS
 from bluetooth_operator.plan.actions import Reset, SetPowered, WriteStatus
 from bluetooth_operator.plan.pairing.open_request_limit import _is_counted
 from bluetooth_operator.plan.plan import plan
+from bluetooth_operator.plan.radio_ownership import used_radios
 from bluetooth_operator.plan.radios.adapters import adapters
 from bluetooth_operator.plan.radios.restart_pending_condition import waiting_reset
 from bluetooth_operator.world import LeFaults
@@ -103,7 +104,7 @@ def test_a_request_that_has_just_paired_its_device_goes_on():
 
 
 def test_a_radio_is_not_probed_before_its_adapter_has_been_read():
-    assert not BUILD.world(cluster=None).used_radios()
+    assert not used_radios(BUILD.world(cluster=None))
 
 
 @used_and_unused

@@ -15,6 +15,7 @@ from prometheus_client.core import GaugeMetricFamily, Metric
 from prometheus_client.registry import Collector
 
 from ..kinds.bond_secret import StoredBond
+from ..plan.radio_ownership import local_radios
 from ..world import World
 
 
@@ -46,7 +47,7 @@ class BondCollector(Collector):
             # The bonds of an unplugged radio are not counted. They are restored when it returns, at
             # the latest.
             bonds = (
-                bond for bond in world.cluster.bonds.values() if bond.adapter in world.radios()
+                bond for bond in world.cluster.bonds.values() if bond.adapter in local_radios(world)
             )
             states = Counter(map(self._is_restored, bonds))
             metric.add_metric(["restored"], states[True])

@@ -18,6 +18,7 @@ from ..kinds.conditions import seconds
 from ..kinds.peripheral import LastBattery
 from ..plan.controllers.battery import battery, last_battery
 from ..plan.controllers.controller import Controller, controllers, is_reachable
+from ..plan.radio_ownership import local_radios, owned_adapters
 from ..plan.radios.node_problem import node_problem
 from ..world import World
 
@@ -85,12 +86,12 @@ def _per_controller(
 
 
 def _radios(world: World) -> Samples:
-    for address, radio in world.radios().items():
+    for address, radio in local_radios(world).items():
         yield (address.colons,), float(radio.powered)
 
 
 def _hangs(world: World) -> Samples:
-    for address in world.radios():
+    for address in local_radios(world):
         yield (address.colons,), float(world.radio_faults.hangs.get(address, 0))
 
 
@@ -102,7 +103,7 @@ def _problem(world: World) -> Samples:
 
 def _conditions(world: World) -> Samples:
     """Count the Peripherals of this node's radios by the type, status and reason of conditions."""
-    owned = world.owned_adapters()
+    owned = owned_adapters(world)
     conditions = Counter(
         (known.type, known.status, known.reason)
         for peripheral in world.objects.peripherals.values()

@@ -26,6 +26,7 @@ from .controllers.battery import recorded_battery
 from .controllers.trust import restrictions_of
 from .controllers.unpairing import is_being_unpaired
 from .pairing import phases
+from .radio_ownership import abandoned_adapters, nodes_with
 from .radios import adapters
 
 
@@ -39,7 +40,7 @@ def leader(world: World) -> Iterator[Action]:
         return
     yield from _shared_addresses(world)
     for radio, action in _for_abandoned(world):
-        node = world.abandoned_adapters().get(radio, "")
+        node = abandoned_adapters(world).get(radio, "")
         yield IfAbandoned(action, radio, node, radio in world.objects.adapters)
 
 
@@ -49,8 +50,8 @@ def _shared_addresses(world: World) -> Iterator[Annotate]:
     The operator that serves the radio reports these nodes in the condition AddressInUse.
     """
     for address, adapter in world.objects.adapters.items():
-        others = ",".join(sorted(set(world.nodes_with(address)) - {adapter.status.node}))
-        if adapter.status.node not in world.nodes_with(address):
+        others = ",".join(sorted(set(nodes_with(world, address)) - {adapter.status.node}))
+        if adapter.status.node not in nodes_with(world, address):
             others = ""
         if others != ",".join(adapter.also_on):
             yield Annotate(ADAPTERS, adapter.metadata, names.ALSO_ON_ANNOTATION, others or None)
@@ -62,7 +63,7 @@ def _for_abandoned(world: World) -> Iterator[tuple[Address, Action]]:
     The actions mark Adapters and Peripherals as not Ready, finish their deletion, and update or
     delete PairingRequests. Each action is yielded as (address of the radio, action).
     """
-    abandoned = world.abandoned_adapters()
+    abandoned = abandoned_adapters(world)
     objects = world.objects
     for radio in sorted(abandoned.keys() & objects.adapters.keys()):
         yield from ((radio, action) for action in _adapter(world, objects.adapters[radio]))
@@ -78,8 +79,8 @@ def _for_abandoned(world: World) -> Iterator[tuple[Address, Action]]:
 def _is_unserved(world: World, request: PairingRequest) -> bool:
     """Return whether the radio of a PairingRequest is unknown, or its operator is gone."""
     radio = request.adapter
-    is_known = radio in world.objects.adapters or (radio and world.nodes_with(radio))
-    return radio in world.abandoned_adapters() or not is_known
+    is_known = radio in world.objects.adapters or (radio and nodes_with(world, radio))
+    return radio in abandoned_adapters(world) or not is_known
 
 
 def _adapter(world: World, adapter: Adapter) -> Iterator[Action]:
@@ -109,7 +110,7 @@ def _peripheral(world: World, peripheral: Peripheral, radio: Address) -> Iterato
         if is_being_unpaired(world, peripheral.address) and not is_pairing:
             yield FinishUnpairing(peripheral.metadata)
         return
-    node = world.abandoned_adapters()[radio]
+    node = abandoned_adapters(world)[radio]
     problem = adapters.operator_gone(node) if node else _radio_of_a_backup(radio)
     known = peripheral.status
     if known.adapter not in ("", radio.dashes):

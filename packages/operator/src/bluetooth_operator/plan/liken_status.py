@@ -22,6 +22,7 @@ from ..kinds.resources import ADAPTERS, PERIPHERALS
 from ..world import World
 from .actions import Action, IfAbandoned, WriteStatus
 from .plan import Plan, plan
+from .radio_ownership import abandoned_adapters, local_radios, owned_adapters
 
 
 def plan_with_status_format(world: World, *, is_on: bool) -> Plan:
@@ -69,9 +70,9 @@ def _reshapes(world: World, is_on: bool) -> Iterator[Action]:
             ):
                 continue
             write = _shaped(world, WriteStatus(resource, known.metadata, status), is_on)
-            if radio in world.owned_adapters():
+            if radio in owned_adapters(world):
                 yield write
-            elif (node := world.abandoned_adapters().get(radio)) is not None:
+            elif (node := abandoned_adapters(world).get(radio)) is not None:
                 yield IfAbandoned(write, radio, node, radio in world.objects.adapters)
 
 
@@ -106,7 +107,7 @@ def _liken_fields(
         return None
     if isinstance(status, AdapterStatus):
         refused = (old.message for old in status.conditions if old.type == "DeletionRefused")
-        is_here = known.address in world.radios()
+        is_here = known.address in local_radios(world)
         return LikenAdapter(world.privacy.mode if is_here else "", False, next(refused, ""))
     assert isinstance(known, Peripheral)
     return _of_peripheral(world, known, status)

@@ -46,6 +46,7 @@ from .controllers.stability import stability
 from .controllers.unpairing import is_being_unpaired, obstacle_of_unpairing, unpair
 from .events import peripheral_events
 from .keys.pairing_records import is_pairing, open_requests, pairing_record_of
+from .radio_ownership import local_radios, owned_adapters
 from .radios.faults import not_responding
 from .radios.not_ready_reasons import radio_problem
 from .radios.restart_pending_condition import waiting_reset, waiting_restart
@@ -65,7 +66,7 @@ def peripherals(world: World) -> Iterator[Action]:
             yield from _served(world, controller)
     listed = {controller.address for controller in controllers(world)} | world.objects.unread
     for address, peripheral in world.objects.peripherals.items():
-        if address in listed or peripheral.adapter not in world.owned_adapters():
+        if address in listed or peripheral.adapter not in owned_adapters(world):
             continue
         stored = world.objects.bonds.get(address)
         if stored is None:
@@ -358,7 +359,7 @@ def _bonded(world: World, controller: Controller, link: Link | None) -> Conditio
     problem = radio_problem(world, controller.adapter)
     # While a radio is being unplugged, bluetoothd shows it switched off and without its devices
     # (src/adapter.c, adapter_remove). That says nothing about their bonds.
-    is_shown = controller.device is not None and controller.adapter in world.radios()
+    is_shown = controller.device is not None and controller.adapter in local_radios(world)
     if problem is not None and not is_shown:
         return condition("Bonded", None, *problem)
     if controller.bonded and link is not None and link.key_missing:

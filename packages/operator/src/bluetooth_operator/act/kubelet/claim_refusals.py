@@ -25,6 +25,7 @@ from ...plan.controllers.controller import controllers
 from ...plan.controllers.descriptions import input_kind_of
 from ...plan.controllers.trust import is_untrusted
 from ...plan.controllers.unpairing import is_being_unpaired
+from ...plan.radio_ownership import unread_radios
 from ...world import World
 
 _CHOOSE_AGAIN = f"The next pod gets another controller. {HOW_TO_RESTART}"
@@ -86,7 +87,7 @@ def _refuse_wrong_reader(world: World, claim: Claim, address: Address) -> None:
 def _is_gone(world: World, address: Address) -> bool:
     """Return whether a controller was unpaired or has moved, as opposed to not being read yet."""
     is_known = world.cluster is not None and address not in world.objects.unread
-    has_started = is_known and world.bluez.available and not world.unread_radios()
+    has_started = is_known and world.bluez.available and not unread_radios(world)
     return has_started and all(controller.address != address for controller in controllers(world))
 
 

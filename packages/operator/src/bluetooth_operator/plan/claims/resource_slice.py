@@ -26,6 +26,7 @@ from ..controllers.descriptions import classes_of, description_of, input_kind_of
 from ..controllers.snapshots import snapshots_of
 from ..controllers.trust import is_untrusted
 from ..controllers.unpairing import is_being_unpaired
+from ..radio_ownership import local_radios, owned_adapters
 from .readers import is_keyboard_of_node, reserved_for
 from .slice_order import preferred
 from .taints import taints_of
@@ -52,11 +53,11 @@ def devices(world: World) -> tuple[Device, ...]:
     listed device can evict the pod, including a pod whose claim was never prepared.
     """
     # A radio whose Adapter was deleted keeps its controllers, which are still paired.
-    known = world.owned_adapters() & {*world.objects.adapters, *world.radios()}
-    if world.radios():
+    known = owned_adapters(world) & {*world.objects.adapters, *local_radios(world)}
+    if local_radios(world):
         # Some radios have a new address after each boot. So while the node has a radio, the media
         # bus of an absent radio without bonds is not listed.
-        known &= {*world.radios(), *(controller.adapter for controller in controllers(world))}
+        known &= {*local_radios(world), *(controller.adapter for controller in controllers(world))}
     suffix = names.MEDIA_SUFFIX
     awaited_buses = _addresses(
         name.removesuffix(suffix) for name in world.refused_devices if name.endswith(suffix)
@@ -188,7 +189,7 @@ def _media_bus(world: World, adapter: Address) -> Device:
 
     The device has a NoSchedule taint while the radio is absent.
     """
-    present = adapter in world.radios()
+    present = adapter in local_radios(world)
     return Device(
         name=f"{adapter.dashes}{names.MEDIA_SUFFIX}",
         attributes={"address": adapter.colons, "kind": "mediaBus", names.SUPPORTS_SOUND: True},

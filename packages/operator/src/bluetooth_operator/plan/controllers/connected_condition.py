@@ -7,6 +7,7 @@ from bluezclient import Reason
 from ...kinds.conditions import Condition, condition, seconds
 from ...kinds.reasons import Reason as OwnReason
 from ...world import World
+from ..radio_ownership import local_radios
 from .battery import last_battery
 from .cable import usb_cable_message
 from .controller import Controller, is_on_cable
@@ -107,7 +108,7 @@ def connected_condition(world: World, controller: Controller) -> Condition:
         message = usb_cable_message(world, controller)
         return condition("Connected", False, OwnReason.ON_USB_CABLE, message)
     reason, _ = last_disconnection(world, controller)
-    radio = world.radios().get(controller.adapter)
+    radio = local_radios(world).get(controller.adapter)
     if reason in _RADIO_PROBLEMS and radio is not None and radio.powered:
         reason = Reason.UNSPECIFIED  # the radio works again, and the device has not connected since
     if reason not in _MESSAGES or reason is Reason.CONNECTED:

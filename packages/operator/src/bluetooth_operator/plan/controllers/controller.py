@@ -15,6 +15,7 @@ from ...kinds.conditions import rfc3339
 from ...kinds.reasons import Reason
 from ...world import World, derived
 from ..keys.ownership import owned_bonds
+from ..radio_ownership import local_radios, owned_adapters
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,7 +48,7 @@ def controllers(world: World) -> tuple[Controller, ...]:
 
 
 def _controllers(world: World) -> Iterator[Controller]:
-    served = world.owned_adapters()
+    served = owned_adapters(world)
     # bluetoothd has two objects for an LE device that was reset and paired again. Prefer the
     # connected object, and then the newer object, as `bluezclient.State.device` does.
     bonded = [device for device in reversed(list(world.bluez.devices.values())) if device.bonded]
@@ -70,7 +71,7 @@ def _controllers(world: World) -> Iterator[Controller]:
 def is_connected(world: World, controller: Controller) -> bool:
     """Return whether the controller is connected to a radio that this operator serves."""
     device = controller.device
-    return controller.adapter in world.radios() and device is not None and device.connected
+    return controller.adapter in local_radios(world) and device is not None and device.connected
 
 
 def is_on_cable(world: World, controller: Controller) -> bool:

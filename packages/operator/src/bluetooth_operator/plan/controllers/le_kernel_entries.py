@@ -20,6 +20,7 @@ from ...names import HID_OVER_GATT
 from ...settings.defaults import Timing, resolves_addresses
 from ...world import World
 from ..keys.host_bonds import host_bonds
+from ..radio_ownership import local_radios
 from .controller import controllers
 from .descriptions import is_gamepad
 from .le_connection_interval import timing_of
@@ -80,7 +81,7 @@ def le_devices(world: World) -> Iterator[LeDevice]:
         controller.address for controller in controllers(world) if is_paused(world, controller)
     }
     for device in world.bluez.devices.values():
-        radio = world.radios().get(device.adapter_address)
+        radio = local_radios(world).get(device.adapter_address)
         is_input = device.bonded and HID_OVER_GATT in device.uuids
         if radio is not None and is_input and device.key not in host_bonds(world):
             # An untrusted device is paused too, because it could connect again between its

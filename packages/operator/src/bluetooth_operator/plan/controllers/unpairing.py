@@ -18,6 +18,7 @@ from ..actions import (
     Unpair,
 )
 from ..keys.bond_states import BondState, bond_states
+from ..radio_ownership import local_radios
 from .controller import Controller
 
 
@@ -80,7 +81,7 @@ def unpair(
 
 
 def _is_off(world: World, adapter: Address) -> bool:
-    radio = world.radios().get(adapter)
+    radio = local_radios(world).get(adapter)
     return radio is not None and not radio.powered
 
 

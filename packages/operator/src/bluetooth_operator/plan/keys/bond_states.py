@@ -35,6 +35,7 @@ from bluezclient.storage import same_digests
 from ...kinds.bond_secret import StoredBond
 from ...kinds.ledger import BondKey, Digests, PairingRecord, digests, receipt
 from ...world import World, derived
+from ..radio_ownership import local_radios, owned_adapters, unread_radios
 from .pairing_records import local_keys, open_requests, pairing_record_of
 
 
@@ -79,8 +80,8 @@ def bond_states(world: World) -> Mapping[BondKey, BondState]:
     only if this operator serves its radio, or if the ledger (the node's record of its keys) lists
     it. The bonds of a radio whose Kubernetes objects have not been listed yet are left out.
     """
-    recorded = {key for key in world.ledger.bonds if key[0] not in world.unread_radios()}
-    keys = (key for key in local_keys(world) if key in recorded or key[0] in world.radios())
+    recorded = {key for key in world.ledger.bonds if key[0] not in unread_radios(world)}
+    keys = (key for key in local_keys(world) if key in recorded or key[0] in local_radios(world))
     return {key: _state(world, key) for key in keys}
 
 
@@ -127,7 +128,7 @@ def _state(world: World, key: BondKey) -> BondState:
         has_owner=peripheral is not None and peripheral.adapter in (None, adapter),
     )
     state = judge(world, key, copies)
-    if state is BondState.NEWER and adapter not in world.owned_adapters():
+    if state is BondState.NEWER and adapter not in owned_adapters(world):
         # Only the operator that serves a radio may write the ordinary Secrets of its bonds.
         state = BondState.DOUBTFUL
     is_deleted = peripheral is not None and peripheral.metadata.deleting

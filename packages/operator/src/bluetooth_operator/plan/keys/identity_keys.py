@@ -17,6 +17,7 @@ from ...kinds.bond_secret import IDENTITY_FILE, StoredBond
 from ...kinds.ledger import Digests, StoredPairing, digests, receipt
 from ...world import World, derived
 from ..actions import HoldBond, ObservedVersions, SaveBond
+from ..radio_ownership import local_radios
 from .bond_states import BondState, KeyFacts, held_receipts, judge
 
 # In these states the node may overwrite its own key with the key in the Secret.
@@ -44,7 +45,7 @@ def _state(world: World, radio: Address) -> BondState:
         stored=objects.identities.get(radio),
         is_known=True,
         is_unread=radio not in objects.read_identities,
-        has_owner=radio in objects.adapters or radio in world.radios(),
+        has_owner=radio in objects.adapters or radio in local_radios(world),
     )
     return judge(world, (radio, Address.ZERO), copies)
 

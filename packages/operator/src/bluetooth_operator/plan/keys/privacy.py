@@ -23,6 +23,7 @@ from ...kinds.resources import ADAPTERS
 from ...names import FOLLOWED_PRIVACY_ANNOTATION
 from ...world import Privacy, World, derived
 from ..actions import Annotate, SetPrivacy
+from ..radio_ownership import local_radios, unread_radios
 from .identity_keys import to_replace
 
 
@@ -41,12 +42,14 @@ def _is_follower(world: World, radio: Address) -> bool:
 def _modes(world: World) -> frozenset[str]:
     """Return the privacy modes that the radios of this node need; empty if any mode suits them."""
     adapters = [
-        world.objects.adapters[radio] for radio in world.radios() if radio in world.objects.adapters
+        world.objects.adapters[radio]
+        for radio in local_radios(world)
+        if radio in world.objects.adapters
     ]
     chosen = {adapter.spec.privacy for adapter in adapters} - {""}
     followed = {adapter.followed_privacy for adapter in adapters} - {""}
     stated = {adapter.address for adapter in adapters if adapter.spec.privacy}
-    keep_off = any(not _is_follower(world, radio) for radio in world.radios().keys() - stated)
+    keep_off = any(not _is_follower(world, radio) for radio in local_radios(world).keys() - stated)
     return frozenset((chosen or followed) | ({NO_PRIVACY} if keep_off else set()))
 
 
@@ -56,10 +59,12 @@ def desired(world: World) -> Privacy:
     If the radios of this node need different modes, privacy is off. The present setting is kept
     while the node serves no radio, or while the Kubernetes objects of a radio have not been listed.
     """
-    if not world.radios() or world.unread_radios():
+    if not local_radios(world) or unread_radios(world):
         return world.privacy
     mode, *others = _modes(world) or {NO_PRIVACY}
-    return Privacy() if others or mode == NO_PRIVACY else Privacy(mode, frozenset(world.radios()))
+    return (
+        Privacy() if others or mode == NO_PRIVACY else Privacy(mode, frozenset(local_radios(world)))
+    )
 
 
 def records(world: World) -> Iterator[Annotate]:
@@ -69,10 +74,10 @@ def records(world: World) -> Iterator[Annotate]:
     removed when a user sets `spec.privacy`. Nothing is yielded for an annotation that is already
     correct, or while the radios need different modes.
     """
-    if world.unread_radios() or len(_modes(world)) > 1:
+    if unread_radios(world) or len(_modes(world)) > 1:
         return
     mode = desired(world).mode
-    for radio in sorted(world.radios().keys() & world.objects.adapters.keys()):
+    for radio in sorted(local_radios(world).keys() & world.objects.adapters.keys()):
         adapter = world.objects.adapters[radio]
         is_recorded = _is_follower(world, radio) and (
             mode != NO_PRIVACY or bool(adapter.followed_privacy)
@@ -112,7 +117,7 @@ def privacy_problem(world: World) -> str:
 def conflict(world: World) -> Iterator[Condition]:
     """Yield the condition PrivacyConflict if this node's radios need different privacy modes."""
     if len(_modes(world)) > 1:
-        radios = ", ".join(radio.dashes for radio in sorted(world.radios()))
+        radios = ", ".join(radio.dashes for radio in sorted(local_radios(world)))
         message = (
             "Privacy is off, because it can only be switched on for all radios of node"
             f" {world.node} together. Give these Adapters the same spec.privacy: {radios}."

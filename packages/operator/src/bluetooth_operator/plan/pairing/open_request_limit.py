@@ -6,6 +6,7 @@ from collections import Counter
 
 from ...kinds.pairing_request import PairingRequest
 from ...world import World, derived
+from ..radio_ownership import owned_adapters, used_radios
 
 # The maximum number of requests of one namespace that are open on a node at the same time.
 MAX_OPEN = 4
@@ -42,5 +43,5 @@ def _is_counted(world: World, request: PairingRequest) -> bool:
     if request.finished or request.metadata.deleting:
         return False
     if request.status.phase == "Open":
-        return request.adapter in world.owned_adapters()
-    return not request.problem and request.adapter in world.used_radios()
+        return request.adapter in owned_adapters(world)
+    return not request.problem and request.adapter in used_radios(world)

@@ -17,6 +17,7 @@ from ..actions import OpenInput
 from ..controllers.trust import is_untrusted
 from ..controllers.unpairing import is_being_unpaired
 from ..keys.ownership import paired_device
+from ..radio_ownership import local_radios
 
 
 def remaining_steps(world: World, request: PairingRequest) -> Iterator[OpenInput]:
@@ -30,7 +31,7 @@ def remaining_steps(world: World, request: PairingRequest) -> Iterator[OpenInput
         return
     if is_untrusted(world, address) or is_being_unpaired(world, address):
         return
-    radio = world.radios().get(adapter)
+    radio = local_radios(world).get(adapter)
     device = world.bluez.device(address, adapter)
     if not (radio and radio.powered and device and names.HID in device.uuids):
         return

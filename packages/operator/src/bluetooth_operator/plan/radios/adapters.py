@@ -21,6 +21,7 @@ from ..actions import (
 )
 from ..events import adapter_events
 from ..keys import privacy
+from ..radio_ownership import local_radios, owned_adapters
 from ..storage.key_conditions import key_conditions, preexisting_bonds_note
 from ..storage.radio_readiness import RadioState, is_starting, radio_states
 from . import restart_pending_condition
@@ -54,8 +55,8 @@ def adapters(world: World) -> Iterator[Action]:
 
     A radio is switched off if its address belongs to a radio that another node serves.
     """
-    radios = world.radios()
-    for address in sorted(world.owned_adapters()):
+    radios = local_radios(world)
+    for address in sorted(owned_adapters(world)):
         adapter = world.objects.adapters.get(address)
         radio = radios.get(address)
         if adapter is None:
@@ -190,7 +191,7 @@ def _ignored(problems: Sequence[str]) -> Condition:
 
 def _ready(world: World, adapter: Adapter) -> Condition:
     # An unplugged radio keeps the reason AdapterRemoved, which lets another node serve it.
-    if adapter.spec.unused and adapter.address in world.radios():
+    if adapter.spec.unused and adapter.address in local_radios(world):
         return condition("Ready", False, *unused_reason(adapter.address))
     problem = radio_problem(world, adapter.address)
     if problem is not None:

@@ -1,6 +1,6 @@
 """Reports radios that have the same address, and switches off the copies that are not used.
 
-`World.duplicate_radios` decides which radio is used: the first one, until it is unplugged.
+`duplicate_radios` decides which radio is used: the first one, until it is unplugged.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ import bluezclient
 from ...kinds.adapter import Adapter
 from ...world import World
 from ..actions import SetPowered
+from ..radio_ownership import duplicate_radios
 
 
 def duplicates_on_other_nodes(world: World, adapter: Adapter) -> Iterator[str]:
@@ -45,5 +46,5 @@ def switch_off_duplicates(world: World) -> Iterator[SetPowered]:
     Otherwise a device could connect to this radio instead of the radio that it was paired with.
     """
     for radio in world.bluez.adapters.values():
-        if radio.address in world.duplicate_radios() and radio.powered:
+        if radio.address in duplicate_radios(world) and radio.powered:
             yield SetPowered(radio.address, False)

@@ -11,6 +11,7 @@ from ...names import KERNEL_LOG
 from ...radio_advice import set_up_advice
 from ...world import World
 from ..actions import TakeDown
+from ..radio_ownership import local_radios, used_radios
 
 
 def resets(world: World) -> Iterator[TakeDown]:
@@ -20,15 +21,15 @@ def resets(world: World) -> Iterator[TakeDown]:
     other radio that is off. Devices that bluetoothd lists as connected do not delay the reset,
     because their links no longer work.
     """
-    for address in sorted(world.radio_faults.to_reset & world.used_radios()):
-        radio = world.radios()[address]
+    for address in sorted(world.radio_faults.to_reset & used_radios(world)):
+        radio = local_radios(world)[address]
         if not radio.blocked:
             yield TakeDown(address, radio.path.rpartition("/")[2])
 
 
 def not_responding(world: World, address: Address) -> tuple[Reason, str] | None:
     """Return the reason and the message for a radio that has stopped answering, or None."""
-    radio = world.radios().get(address)
+    radio = local_radios(world).get(address)
     if radio is None or radio.blocked or address not in world.radio_faults.unresponsive:
         return None
     failure = world.failures.get(TakeDown(address, "").target)

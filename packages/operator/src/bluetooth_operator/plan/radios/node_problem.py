@@ -9,6 +9,7 @@ from __future__ import annotations
 from ...kinds.liken_takeover import unmigrated_message
 from ...kinds.reasons import Reason
 from ...world import World
+from ..radio_ownership import owned_adapters, unread_radios
 from .faults import not_set_up
 from .not_ready_reasons import radio_problem
 
@@ -21,16 +22,16 @@ def node_problem(world: World) -> tuple[Reason, str] | None:
     """
     if not world.bluez.available:
         return Reason.BLUETOOTH_UNAVAILABLE, world.bluetoothd_problem
-    if unmigrated := world.objects.unmigrated & world.unread_radios():
+    if unmigrated := world.objects.unmigrated & unread_radios(world):
         return Reason.NOT_MIGRATED, unmigrated_message(min(unmigrated))
     if not world.bluez.adapters and (failed := not_set_up(world)):
         return Reason.ADAPTER_SETUP_FAILED, failed
-    if not world.bluez.adapters and not world.owned_adapters():
+    if not world.bluez.adapters and not owned_adapters(world):
         return Reason.NO_ADAPTER, (
             f"Node {world.node} has no Bluetooth radio. Plug one in, or run"
             f' "kubectl label node {world.node} bluetooth.liken.sh/radio-". If it has one, run'
             ' "kubectl bluetooth doctor", which looks for a setting that switches it off.'
         )
-    used = (address for address in sorted(world.owned_adapters()) if not world.is_unused(address))
+    used = (address for address in sorted(owned_adapters(world)) if not world.is_unused(address))
     problems = (radio_problem(world, address) for address in used)
     return next((problem for problem in problems if problem is not None), None)

@@ -12,6 +12,7 @@ from ...world import World
 from ..actions import (
     SetPowered,
 )
+from ..radio_ownership import local_radios
 from ..storage.radio_readiness import RadioState, loading_problem, radio_states
 from . import faults, restart_pending_condition
 
@@ -23,7 +24,7 @@ def radio_problem(world: World, address: Address) -> tuple[Reason, str] | None:
     """
     if problem := faults.not_responding(world, address):
         return problem
-    radio = world.radios().get(address)
+    radio = local_radios(world).get(address)
     match state := radio_states(world)[address]:
         case RadioState.NO_BLUETOOTHD:
             problem = Reason.BLUETOOTH_UNAVAILABLE, world.bluetoothd_problem
@@ -86,7 +87,7 @@ def removal_problem(world: World, address: Address) -> str:
     if any(radio.is_unconfigured or not radio.has_answered for radio in failed):
         return f"Radio {address.dashes} is unplugged or does not work. {faults.not_set_up(world)}"
     message = f"Radio {address.dashes} is not plugged into node {world.node}. Plug it in."
-    if world.radios():
+    if local_radios(world):
         message += (
             " If the node has only one radio, the address of that radio has changed:"
             " docs/how-to/troubleshooting.md says how to keep the old address."

@@ -33,6 +33,7 @@ from ..keys.bond_states import BondState, bond_states
 from ..keys.identity_keys import identity_steps
 from ..keys.pairing_records import is_pairing, loaded_keys, local_keys, pairing_record_of
 from ..keys.privacy import awaits_privacy, desired, replaced_keys
+from ..radio_ownership import local_radios, owned_adapters
 from ..usage.devices_delaying_restart import devices_in_use
 from .radio_readiness import to_load
 
@@ -65,7 +66,7 @@ def key_actions(world: World) -> Iterator[Action]:
     for key, state in bond_states(world).items():
         yield from _step(world, key, state)
     for held in world.objects.held:
-        if held.adapter in world.owned_adapters():
+        if held.adapter in owned_adapters(world):
             yield from _keep(world, held)
 
 
@@ -75,7 +76,7 @@ def _step(world: World, key: BondKey, state: BondState) -> Iterator[Action]:
     A key is removed if it is obsolete, or if a Secret contains it and its radio has left this node.
     A key of unknown validity is saved in a separate Secret until a user decides.
     """
-    has_left = key[0] not in world.owned_adapters()
+    has_left = key[0] not in owned_adapters(world)
     stored = world.objects.bonds.get(key[1])
     match state:
         case BondState.UNREAD | BondState.NEWER | BondState.FOREIGN:
@@ -101,7 +102,7 @@ def _remove(world: World, key: BondKey) -> Iterator[Unpair | RemoveFiles]:
 
     Nothing is yielded for a loaded bond while its radio is off.
     """
-    radio = world.radios().get(key[0])
+    radio = local_radios(world).get(key[0])
     observed_versions = ObservedVersions.of(world, key[1])
     if key not in loaded_keys(world):
         yield RemoveFiles(*key, observed_versions)

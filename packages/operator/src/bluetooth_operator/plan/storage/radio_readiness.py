@@ -15,6 +15,7 @@ from ..actions import LoadBonds, SetPowered
 from ..keys.bond_states import BondState, bond_states
 from ..keys.pairing_records import is_pairing
 from ..keys.privacy import awaits_privacy, privacy_problem
+from ..radio_ownership import local_radios, owned_adapters
 from ..usage.devices_delaying_restart import devices_in_use
 from .bonds_removed_by_others import to_reload
 
@@ -46,11 +47,11 @@ class RadioState(Enum):
 @derived
 def radio_states(world: World) -> Mapping[Address, RadioState]:
     """Return the readiness of each radio that this operator serves, by the radio's address."""
-    return {address: _state(world, address) for address in world.owned_adapters()}
+    return {address: _state(world, address) for address in owned_adapters(world)}
 
 
 def _state(world: World, address: Address) -> RadioState:
-    radio = world.radios().get(address)
+    radio = local_radios(world).get(address)
     if radio is None:
         return RadioState.UNPLUGGED if world.bluez.available else RadioState.NO_BLUETOOTHD
     lacks_keys = awaits_privacy(world) or any(bond.adapter == address for bond in to_load(world))
@@ -92,7 +93,7 @@ def to_load(world: World) -> tuple[StoredBond, ...]:
     return to_reload(world) + tuple(
         bond
         for _, bond in sorted(world.objects.bonds.items())
-        if bond.adapter in world.radios()
+        if bond.adapter in local_radios(world)
         and bond.files
         and not bond.refusal
         and _is_lacking(world, bond)

@@ -17,6 +17,7 @@ from ..keys.bond_states import BondState, bond_states, held_receipts
 from ..keys.identity_keys import identity_receipts, ledger_entries
 from ..keys.ownership import owned_bonds
 from ..keys.pairing_records import loaded_keys, local_keys, open_requests, pairing_record_of
+from ..radio_ownership import local_radios, owned_adapters, unread_radios
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,10 +97,10 @@ def _is_needed(world: World, key: BondKey) -> bool:
     this operator serves, and while the Kubernetes objects that would show this have not been read.
     """
     adapter, device = key
-    if local_keys(world).get(key) or adapter in world.unread_radios():
+    if local_keys(world).get(key) or adapter in unread_radios(world):
         return True
     is_owned = owned_bonds(world).get(device) == adapter or device in world.objects.unread
-    return adapter in world.owned_adapters() and (is_owned or key in loaded_keys(world))
+    return adapter in owned_adapters(world) and (is_owned or key in loaded_keys(world))
 
 
 def _is_running(world: World, key: BondKey) -> bool:
@@ -119,7 +120,7 @@ def _is_used_up(world: World, key: BondKey) -> bool:
     It is if the pairing has led to no bond, or if the bond is saved in its Secret. Only a radio
     that is switched on shows this, so the result is False for any other radio.
     """
-    radio = world.radios().get(key[0])
+    radio = local_radios(world).get(key[0])
     if radio is None or not radio.powered:
         return False
     return pairing_record_of(world, key) is None or bond_states(world).get(key) is BondState.STORED

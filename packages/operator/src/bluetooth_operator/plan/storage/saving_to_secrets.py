@@ -22,6 +22,7 @@ from ..controllers.snapshots import snapshots_of
 from ..controllers.trust import restrictions_of
 from ..keys.bond_states import BondState, bond_states, has_receipt
 from ..keys.pairing_records import pairing_record_of
+from ..radio_ownership import local_radios
 
 
 def secrets(world: World) -> Iterator[SaveBond]:
@@ -77,7 +78,7 @@ def _bond(world: World, controller: Controller) -> StoredBond | None:
     state = bond_states(world).get(key)
     if (
         state is BondState.NEWER
-        and adapter not in world.radios()
+        and adapter not in local_radios(world)
         and not pairing_record_of(world, key)
     ):
         # bluetoothd does not show the radio. The bond was in a Secret before, and would be lost

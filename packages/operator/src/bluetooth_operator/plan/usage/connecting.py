@@ -20,6 +20,7 @@ from ..controllers.missing_input_node import reconnect_at
 from ..controllers.switching_off import is_paused
 from ..controllers.trust import is_untrusted
 from ..controllers.unpairing import is_being_unpaired
+from ..radio_ownership import local_radios
 
 
 def connections(world: World) -> Iterator[Call | Reconnect]:
@@ -32,7 +33,7 @@ def connections(world: World) -> Iterator[Call | Reconnect]:
         adapter = controller.adapter
         address = controller.address
         device = controller.device
-        radio = world.radios().get(adapter)
+        radio = local_radios(world).get(adapter)
         is_wanted = not (is_untrusted(world, address) or is_being_unpaired(world, address))
         if not (is_wanted and radio and radio.powered and device and device.bonded):
             continue

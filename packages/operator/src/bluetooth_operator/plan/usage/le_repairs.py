@@ -16,6 +16,7 @@ from ..actions import Disconnect, Reset
 from ..controllers.controller import Controller
 from ..keys.host_bonds import host_bonds
 from ..keys.pairing_records import is_pairing
+from ..radio_ownership import local_radios, used_radios
 from .devices_delaying_restart import devices_in_use_on
 
 
@@ -30,9 +31,9 @@ def le_repairs(world: World) -> Iterator[Disconnect | Reset]:
     faults = world.le_faults
     host_devices = host_bonds(world)
     stale_links = sorted(faults.stale_links - host_devices.keys())
-    yield from (Disconnect(*key) for key in stale_links if key[0] in world.radios())
+    yield from (Disconnect(*key) for key in stale_links if key[0] in local_radios(world))
     used_by_host = {radio for (radio, _), device in host_devices.items() if device.connected}
-    for radio in sorted((faults.stalled_radios - used_by_host) & world.used_radios()):
+    for radio in sorted((faults.stalled_radios - used_by_host) & used_radios(world)):
         if not (devices_in_use_on(world, radio) or is_pairing(world)):
             yield Reset(radio)
 

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import argparse
+import atexit
+import gc
 import io
 import os
 import re
@@ -159,6 +161,11 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
     A Problem or a KubectlError is printed to stderr as a message, without a traceback.
     """
+    if arguments is None:
+        # Most objects of this process live until it ends. To search them for garbage, during the
+        # imports and again at the exit, would take a sixth of Python's time.
+        gc.set_threshold(100_000)
+        atexit.register(gc.freeze)
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, io.TextIOWrapper):
             # As kubectl does on every system. Windows would use another encoding for files.

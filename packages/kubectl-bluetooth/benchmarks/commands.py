@@ -3,8 +3,9 @@
     python packages/kubectl-bluetooth/benchmarks/commands.py [ROOMS...]
 
 A room is a node with four gamepads, a program that plays with them, and a stopped program. The
-default sizes are one room and ten. Each size is measured on a real control plane, first alone and
-then beside 1,000 unrelated pods. No operator runs, so doctor makes no checks on the nodes.
+default sizes are one room and ten. Each size is measured on a real control plane: alone, beside
+512 allocated GPUs of another driver, and beside 1,000 unrelated pods. No operator runs, so doctor
+makes no checks on the nodes.
 """
 
 from __future__ import annotations
@@ -46,6 +47,10 @@ IDLE_SECONDS = 10
 PHONES = 4
 UNRELATED_DEPLOYMENTS = 100
 UNRELATED_REPLICAS = 10
+GPU_DRIVER = "gpu.example.com"
+GPU_NODES = 64
+GPUS_PER_NODE = 8
+GPU_CLAIMS = "/apis/resource.k8s.io/v1/namespaces/training/resourceclaims"
 SAMPLES = Path("tests/stored")
 DRIVER = "bluetooth.liken.sh"
 OURS = f"/apis/{DRIVER}/v1alpha1"
@@ -92,6 +97,27 @@ class Home:
             )
         self._wait_for_pods("other", "Pending", UNRELATED_DEPLOYMENTS * UNRELATED_REPLICAS)
 
+    def add_gpus(self) -> None:
+        """Publish the GPUs of another driver, and allocate each of them to a claim."""
+        self.kubectl("create", "namespace", "training")
+        selector = {"cel": {"expression": f'device.driver == "{GPU_DRIVER}"'}}
+        device_class = {"metadata": {"name": GPU_DRIVER}, "spec": {"selectors": [selector]}}
+        self.api.create("/apis/resource.k8s.io/v1/deviceclasses", device_class)
+        texts = ("architecture", "brand", "product", "type", "uuid", "bus", "root", "driverVersion")
+        attributes = dict.fromkeys(texts, "a text of the usual length")
+        names = [f"gpu-{index}" for index in range(GPUS_PER_NODE)]
+        for number in range(GPU_NODES):
+            node = f"gpu-node-{number}"
+            devices = [scheduling.device(name, **attributes) for name in names]
+            self._add_slice(GPU_DRIVER, node, devices)
+            for name in names:
+                self._add_gpu_claim(node, name)
+
+    def remove_gpus(self) -> None:
+        self.api.call("DELETE", GPU_CLAIMS)
+        self.api.call("DELETE", f"{scheduling.SLICES}?fieldSelector=spec.driver={GPU_DRIVER}")
+        self.kubectl("delete", "deviceclass", GPU_DRIVER)
+
     def run(self, command: str) -> float:
         """Run a command, and return the CPU time of all its processes in seconds."""
         before = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
@@ -128,11 +154,26 @@ class Home:
             self._add_sample("0.4.0/peripheral.json", name, status)
             gamepad = dict.fromkeys(("connected", "input", "joystick", "commonLayout"), True)
             devices.append(scheduling.device(name, address=address, inputKind="gamepad", **gamepad))
-        listed = scheduling.resource_slice(DRIVER, devices)
+        self._add_slice(DRIVER, node, devices)
+
+    def _add_slice(self, driver: str, node: str, devices: list[Object]) -> None:
+        listed = scheduling.resource_slice(driver, devices)
         listed["metadata"]["name"] = node
         listed["spec"]["nodeName"] = node
         listed["spec"]["pool"]["name"] = node
         self.api.create(scheduling.SLICES, listed)
+
+    def _add_gpu_claim(self, node: str, device: str) -> None:
+        name = f"{node}-{device}"
+        requests = [{"name": "gpu", "exactly": {"deviceClassName": GPU_DRIVER}}]
+        claim = {"metadata": {"name": name}, "spec": {"devices": {"requests": requests}}}
+        self.api.create(GPU_CLAIMS, claim)
+        result = {"request": "gpu", "driver": GPU_DRIVER, "pool": node, "device": device}
+        on_node = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [node]}]}
+        place = {"nodeSelectorTerms": [on_node]}
+        allocation = {"devices": {"results": [result]}, "nodeSelector": place}
+        user = {"apiGroup": "example.com", "resource": "jobs", "name": name, "uid": name}
+        self._set_status(f"{GPU_CLAIMS}/{name}", {"allocation": allocation, "reservedFor": [user]})
 
     def _add_sample(self, file: str, name: str, status: Object) -> None:
         sample = json.loads((SAMPLES / file).read_text())
@@ -240,6 +281,9 @@ def main() -> None:
             home.add_rooms(rooms)
             size = f"{4 * rooms} gamepads and {2 * rooms} programs"
             report(size, measure(home))
+            home.add_gpus()
+            report(f"{size}, beside GPUs", measure(home))
+            home.remove_gpus()
             home.add_unrelated_pods()
             report(f"{size}, beside unrelated pods", measure(home))
 

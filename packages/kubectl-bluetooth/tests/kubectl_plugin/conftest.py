@@ -12,8 +12,10 @@ from kubectl_bluetooth.cluster.kubectl import Event, Kubectl, KubectlError, Obje
 from kubectl_bluetooth.terminal import Terminal
 
 RECORDED = Path(__file__).parent / "recorded"
-# The start of the call that lists the claims, the templates and the kinds without a namespace.
-OVERVIEW = "get resourceclaims.v1.resource.k8s.io,"
+# The starts of the two calls of the overview. The first lists the templates and most kinds without
+# a namespace, and the second the claims and the slices.
+OVERVIEW = "get resourceclaimtemplates.v1.resource.k8s.io,"
+CLAIMS_AND_SLICES = "get resourceclaims.v1.resource.k8s.io,"
 # One object for each reason, as the operator writes them.
 OBJECTS: list[Object] = [
     json.loads(line) for line in (RECORDED / "objects.jsonl").read_text().splitlines()
@@ -43,7 +45,7 @@ class RecordedKubectl(Kubectl):
     ) -> None:
         super().__init__(*options)
         # Unless a test says otherwise, the cluster has no claims and no templates.
-        self._answers = {OVERVIEW: {"items": []}, **answers}
+        self._answers = {OVERVIEW: {"items": []}, CLAIMS_AND_SLICES: {"items": []}, **answers}
         self._events = events
         self.calls: list[str] = []
 

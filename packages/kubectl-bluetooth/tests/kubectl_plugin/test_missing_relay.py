@@ -5,7 +5,7 @@ import json
 import pytest
 from kubectl_bluetooth.commands.doctor import command
 
-from .conftest import OVERVIEW, RecordedKubectl, refused
+from .conftest import CLAIMS_AND_SLICES, RecordedKubectl, refused
 from .household import App, Objects
 from .test_doctor import WITHOUT_RIGHTS, _only_recorded_answers  # noqa: F401
 
@@ -34,7 +34,7 @@ def doctor(home, terminal, capsys, monkeypatch):
 
     def run(*relays, answer=None):
         claims = [claim | {"kind": "ResourceClaim"} for claim in home.claims.values()]
-        answers = {OVERVIEW: {"items": claims}, "get pods": answer or {"items": relays}}
+        answers = {CLAIMS_AND_SLICES: {"items": claims}, "get pods": answer or {"items": relays}}
         command.doctor(RecordedKubectl(WITHOUT_RIGHTS | answers), terminal, "json")
         found = json.loads(capsys.readouterr().out)["findings"]
         return [f"{it['status']}: {it['text']}" for it in found if "games/game" in it["text"]]

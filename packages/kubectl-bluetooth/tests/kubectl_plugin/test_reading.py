@@ -1,6 +1,7 @@
 """Which objects the commands read. tests/deploy/test_reading.py does this with the real kubectl."""
 
 import json
+import re
 
 import pytest
 from kubectl_bluetooth.cluster import read_cluster
@@ -69,7 +70,18 @@ HOME = (
 def test_pods_are_read_where_our_claims_are_and_in_the_named_namespace():
     server = Server(*HOME)
     assert set(read_cluster.read(server, "new").pods) == {"games/it", "media/it", "new/it"}
-    assert len(server.calls) == 4
+    assert len(server.calls) == 5
+
+
+def test_kubectl_decodes_claims_of_another_driver_only_in_the_namespaces_that_are_read():
+    gpus = (thing("DeviceClass", "gpus"), thing("ResourceClaim", "games/gpu", spec=asking("gpus")))
+    server = Server(*HOME, *gpus)
+    assert set(read_cluster.read(server).claims) == {"games/gpu", "media/pad"}
+    of_cluster = [call for call in server.calls if "--namespace=" not in call]
+    assert [call for call in of_cluster if re.search(r"resource(claim|slice)s", call)] == [
+        "--raw=/apis/resource.k8s.io/v1/resourceclaims",
+        f"--raw=/apis/resource.k8s.io/v1/resourceslices?fieldSelector=spec.driver={GROUP}",
+    ]
 
 
 def test_taint_rules_and_obstacles_are_read_although_no_pod_waits():
@@ -103,9 +115,10 @@ def test_a_failure_of_the_api_server_does_not_count_as_an_empty_kind():
         read_cluster.read(Server(*HOME, refused=("devicetaintrules",), reason="InternalError"))
 
 
+@pytest.mark.parametrize("classes", [(), (thing("DeviceClass", "gpus"),)])
 @pytest.mark.parametrize("refused", ["resourceclaims@", "pods@media"])
-def test_a_user_needs_rights_only_in_the_named_namespace(refused):
-    server = Server(*HOME, refused=(refused,))
+def test_a_user_needs_rights_only_in_the_named_namespace(refused, classes):
+    server = Server(*HOME, *classes, refused=(refused,))
     found = read_cluster.read(server, "games")
     # A claim without its pods would count as one that is being released.
     assert (set(found.pods), found.claims) == ({"games/it"}, {})

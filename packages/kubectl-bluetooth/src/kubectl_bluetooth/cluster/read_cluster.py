@@ -1,8 +1,9 @@
 """Reads the Kubernetes objects that show whether workloads have received their controllers.
 
-One kubectl process reads the overview: the kinds without a namespace, and the claims and templates
-of all namespaces. One more process for each namespace with a claim or a template for this driver
-reads its pods, workloads and related objects. So the pods of other namespaces cost nothing.
+The overview consists of the kinds without a namespace, and the claims and templates of all
+namespaces. One more kubectl process for each namespace with a claim or a template for this driver
+reads its pods, workloads and related objects, including its claims on the devices of other drivers.
+So the pods of other namespaces cost nothing.
 """
 
 from __future__ import annotations
@@ -12,18 +13,21 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from functools import partial
 
+from ..model.kinds.claims import DeviceClass
 from ..model.kinds.pods import Pod
-from ..model.objects import GROUP
+from ..model.objects import GROUP, PERIPHERALS_WITH_VERSION
 from ..model.ownership import RESERVATION_POLICY
 from ..model.snapshot import Snapshot
 from .kubectl import Kubectl, KubectlError, Object
-from .lists import Kind, Lists, is_missing, list_kinds
+from .lists import Kind, Lists, is_missing, list_as_stored, list_kinds
 
 CLAIMS, TEMPLATES, CLASSES, SLICES = (
     f"{plural}.resource.k8s.io"
     for plural in ("resourceclaims", "resourceclaimtemplates", "deviceclasses", "resourceslices")
 )
-OUR_SLICES = (SLICES, f"--field-selector=spec.driver={GROUP}")
+_API = "/apis/resource.k8s.io/v1"
+_OURS = f"spec.driver={GROUP}"
+OUR_SLICES = (SLICES, f"--field-selector={_OURS}")
 APP_LABEL = "app.kubernetes.io/name"
 OPERATOR = "bluetooth-operator"
 RELAY = "uinputrelay"
@@ -34,7 +38,7 @@ CLAIM = Kind("ResourceClaim", "resourceclaims.v1.resource.k8s.io")
 TEMPLATE = Kind("ResourceClaimTemplate", "resourceclaimtemplates.v1.resource.k8s.io")
 CLASS = Kind("DeviceClass", "deviceclasses.v1.resource.k8s.io")
 SLICE = Kind("ResourceSlice", "resourceslices.v1.resource.k8s.io")
-PERIPHERAL = Kind("Peripheral", f"peripherals.v1alpha1.{GROUP}")
+PERIPHERAL = Kind("Peripheral", PERIPHERALS_WITH_VERSION)
 DEPLOYMENT = Kind("Deployment", "deployments.v1.apps")
 STATEFULSET = Kind("StatefulSet", "statefulsets.v1.apps")
 DAEMONSET = Kind("DaemonSet", "daemonsets.v1.apps")
@@ -87,7 +91,14 @@ def read_if_used(kubectl: Kubectl) -> Snapshot:
 
 def read_overview(kubectl: Kubectl, *more: Kind) -> Lists:
     """List all claims and templates, the kinds without a namespace, and the kinds in `more`."""
-    return list_kinds(kubectl, (CLAIM, TEMPLATE, *_WITHOUT_NAMESPACE, *more), "--all-namespaces")
+    kinds = [kind for kind in (TEMPLATE, *_WITHOUT_NAMESPACE, *more) if kind != SLICE]
+    found = list_kinds(kubectl, kinds, "--all-namespaces")
+    classes = (DeviceClass.parse(item) for item in found.objects if item["kind"] == CLASS.name)
+    if all(device_class.is_ours for device_class in classes):
+        return found | list_kinds(kubectl, (CLAIM, SLICE), "--all-namespaces")
+    # Another driver can have thousands of devices and claims, which kubectl must not decode.
+    found |= list_as_stored(kubectl, CLAIM, f"{_API}/resourceclaims")
+    return found | list_as_stored(kubectl, SLICE, f"{_API}/resourceslices?fieldSelector={_OURS}")
 
 
 def read_namespaces(

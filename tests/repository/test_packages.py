@@ -113,7 +113,7 @@ def test_a_source_archive_has_tests_that_import_only_what_the_package_depends_on
     }
     tests = [path for path in archive if re.fullmatch(r"tests/.*\.py", path)]
     assert tests
-    assert archive["pytest.toml"].samefile(PACKAGES.parent / "harness/shared/archive.toml")
+    assert archive["pytest.toml"].samefile(PACKAGES.parent / "harness/shared/archive/pytest.toml")
     found = [
         f"{path} imports {imported}"
         for path in tests

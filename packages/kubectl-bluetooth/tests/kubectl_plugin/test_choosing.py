@@ -76,9 +76,8 @@ def test_what_names_no_device_lists_them(text):
 def test_rename_sets_or_removes_the_alias(name, alias, terminal):
     kubectl = renaming({"items": []})
     assert rename(kubectl, terminal, PAD, name) == problem.OK
-    assert kubectl.calls[2].endswith(
-        f'{NAME} --type=merge --patch={{"spec": {{"alias": {alias}}}}}'
-    )
+    (patch,) = (call for call in kubectl.calls if call.startswith("patch"))
+    assert patch.endswith(f'{NAME} --type=merge --patch={{"spec": {{"alias": {alias}}}}}')
 
 
 def renaming(listed):

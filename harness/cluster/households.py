@@ -16,7 +16,8 @@ from typing import Any
 from kubectl_bluetooth.model.claims.selection import DEVICE_CLASS, Selection
 from kubectl_bluetooth.model.claims.template import template
 from kubectl_bluetooth.model.kinds.claims import Claim
-from kubectl_bluetooth.model.objects import GROUP, Peripheral, address_of
+from kubectl_bluetooth.model.kinds.peripherals import Peripheral
+from kubectl_bluetooth.model.names import GROUP, address_of
 from kubectl_bluetooth.model.snapshot import Snapshot
 from kubectl_bluetooth.model.workloads import SCREEN, Workload
 

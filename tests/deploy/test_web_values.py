@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from kubectl_bluetooth.commands import logins
-from kubectl_bluetooth.model.objects import name_of, parse_address
+from kubectl_bluetooth.model.names import name_of, parse_address
 
 from tools.manifests import DEPLOY
 from tools.render_manifests import CHART

@@ -7,7 +7,7 @@ from bluetooth_operator.kinds.peripheral import Peripheral as OfOperator
 from bluetooth_operator.plan.claims.resource_slice import devices
 from bluetooth_web.views import Controller
 from kubectl_bluetooth.cluster.lookup import matching
-from kubectl_bluetooth.model.objects import Peripheral
+from kubectl_bluetooth.model.kinds.peripherals import Peripheral
 
 from tools.compatibility.samples import world
 from tools.compatibility.values import PAD, api_objects

@@ -26,7 +26,7 @@ from bluetooth_operator.plan.actions import RepairStatus, SaveBond, UpdateClaimN
 from bluetooth_operator.plan.plan import plan
 from draplugin import cdi
 from inputid import Capabilities
-from kubectl_bluetooth.model.objects import Request
+from kubectl_bluetooth.model.kinds.pairing_requests import Request
 from uinputrelay import (
     Axis,
     DesiredNode,

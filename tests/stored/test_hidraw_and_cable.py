@@ -14,8 +14,8 @@ from bluetooth_operator.kinds.peripheral import Peripheral
 from draplugin import cdi
 from kubectl_bluetooth.cluster.stored_keys import Objects
 from kubectl_bluetooth.commands.keys.restore_plan import Restore
-from kubectl_bluetooth.model import objects
 from kubectl_bluetooth.model.claims.selection import Selection
+from kubectl_bluetooth.model.kinds import peripherals
 from kubectl_bluetooth.model.kinds.claims import Template
 from uinputrelay import ReservedNumber
 from uinputrelay import _protocol as protocol
@@ -118,7 +118,7 @@ def test_a_secret_has_the_feature_reports(stored) -> None:
 @for_each("cdi-hidraw")
 def test_the_operator_and_the_plugin_read_the_cable_of_a_peripheral(stored) -> None:
     item = stored.json("peripheral-cable")
-    shown = objects.Peripheral.parse(item)
+    shown = peripherals.Peripheral.parse(item)
     assert Peripheral.parse(item).spec.use_cable
     assert (shown.may_use_cable, shown.is_connected_by_cable) == (True, True)
 

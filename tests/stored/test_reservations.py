@@ -4,7 +4,7 @@ from bluetooth_operator import names
 from bluetooth_operator.claims.prepared import prepared_controllers
 from bluetooth_operator.kinds.peripheral import Peripheral, Reservation
 from draplugin import cdi
-from kubectl_bluetooth.model import objects
+from kubectl_bluetooth.model.kinds import peripherals
 
 from tools.compatibility.samples.reservations import UNTIL
 
@@ -21,7 +21,7 @@ def test_the_operator_reads_a_reserved_keyboard(stored) -> None:
 def test_the_operator_and_the_plugin_read_the_reservation_in_the_status(stored) -> None:
     item = stored.json("peripheral-reserved-by-claim")
     assert Peripheral.parse(item).status.reservation == Reservation("games", UNTIL)
-    known = objects.Peripheral.parse(item)
+    known = peripherals.Peripheral.parse(item)
     assert (known.reserved_for, known.reservation_lapses) == ("games", True)
 
 

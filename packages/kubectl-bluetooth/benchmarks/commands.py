@@ -23,7 +23,7 @@ from pathlib import Path
 from typing import Any
 
 import aiohttp
-from kubectl_bluetooth.model.objects import address_of
+from kubectl_bluetooth.model.names import address_of
 
 from harness.cluster import scheduling, standin
 from harness.cluster.client import ApiClient

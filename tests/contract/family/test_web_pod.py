@@ -14,7 +14,7 @@ import aiohttp
 import pytest
 import pytest_asyncio
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
-from kubectl_bluetooth.model.login_secret import CERTIFICATE
+from kubectl_bluetooth.model.kinds.login_secret import CERTIFICATE
 
 from harness.bluetooth.controllers import DualSense, Keyboard, OldKeyboard
 from harness.cluster.components import KUBERNETES_SERVICE

@@ -2,7 +2,7 @@
 
 import pytest
 from bluetooth_operator.kinds.resources import PERIPHERALS
-from kubectl_bluetooth.model.objects import Condition
+from kubectl_bluetooth.model.kinds.conditions import Condition
 
 from harness.bluetooth.controllers import DualSense
 from harness.scenario.plugin import expect, succeed

@@ -14,7 +14,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from .arguments import parser
 from .arguments.workloads import DISCOVERY
 from .cluster.kubectl import Kubectl, KubectlError
-from .model.objects import ADAPTERS, PERIPHERALS
+from .model.kinds.adapters import ADAPTERS
+from .model.kinds.peripherals import PERIPHERALS
 
 NO_FILES = ":4"  # Cobra's ShellCompDirectiveNoFileComp
 # The name of an option or argument -> the kind of object whose names complete its value.

@@ -8,7 +8,7 @@ from kubectl_bluetooth.arguments import values
 from kubectl_bluetooth.cluster.lookup import matching
 from kubectl_bluetooth.cluster.workload_lookup import workload_and_devices
 from kubectl_bluetooth.commands.keys import backup, importing
-from kubectl_bluetooth.model.objects import Peripheral
+from kubectl_bluetooth.model.kinds.peripherals import Peripheral
 from kubectl_bluetooth.terminal import printed_commands
 
 from .conftest import RecordedKubectl

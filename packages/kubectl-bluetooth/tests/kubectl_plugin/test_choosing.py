@@ -16,7 +16,7 @@ from kubectl_bluetooth.commands.rename import rename
 from kubectl_bluetooth.commands.unpair.command import unpair
 from kubectl_bluetooth.model.claims.selection import Selection
 from kubectl_bluetooth.model.claims.single_claim import request_name
-from kubectl_bluetooth.model.objects import PERIPHERALS, Peripheral
+from kubectl_bluetooth.model.kinds.peripherals import PERIPHERALS, Peripheral
 from kubectl_bluetooth.terminal import Terminal
 from kubectl_bluetooth.terminal.printed_commands import runnable
 

@@ -8,7 +8,7 @@ import yaml
 from kubectl_bluetooth import __main__
 from kubectl_bluetooth.model.claims.selection import Selection
 from kubectl_bluetooth.model.claims.template import template
-from kubectl_bluetooth.model.objects import Peripheral
+from kubectl_bluetooth.model.kinds.peripherals import Peripheral
 
 from .conftest import RecordedKubectl
 from .household import GAME, template_with

@@ -7,7 +7,7 @@ from kubectl_bluetooth.cluster.kubectl import KubectlError
 from kubectl_bluetooth.commands.test import pod
 from kubectl_bluetooth.commands.test.command import _how_to_stop, _started_pod, obstacle
 from kubectl_bluetooth.commands.test.device_test import PROMPTS, DeviceTest
-from kubectl_bluetooth.model.objects import Peripheral
+from kubectl_bluetooth.model.kinds.peripherals import Peripheral
 
 PRESS, RELEASE, OFF = {"keys": [["BTN_SOUTH", 1]]}, {"keys": [["BTN_SOUTH", 0]]}, None
 PAD = {"metadata": {"name": "a0-ab-51-33-b7-12"}}

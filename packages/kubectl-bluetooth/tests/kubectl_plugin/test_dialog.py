@@ -14,7 +14,7 @@ from kubectl_bluetooth.commands.pair.dialog import (
     question,
 )
 from kubectl_bluetooth.commands.pair.digits import large
-from kubectl_bluetooth.model.objects import Request, SeenDevice
+from kubectl_bluetooth.model.kinds.pairing_requests import Request, SeenDevice
 
 from .conftest import objects
 

@@ -5,7 +5,7 @@ import copy
 import pytest
 from kubectl_bluetooth.cluster.kubectl import Event
 from kubectl_bluetooth.commands.disconnect import disconnect
-from kubectl_bluetooth.model.objects import DISCONNECT
+from kubectl_bluetooth.model.kinds.peripherals import DISCONNECT
 from kubectl_bluetooth.problem import Problem
 from kubectl_bluetooth.terminal import operator_timeout
 

@@ -31,7 +31,7 @@ from kubectl_bluetooth.commands.keys.restore_plan import Restore
 from kubectl_bluetooth.commands.keys.target import _remedy
 from kubectl_bluetooth.commands.migrate import command
 from kubectl_bluetooth.commands.migrate.plan import Found
-from kubectl_bluetooth.model.objects import GROUP
+from kubectl_bluetooth.model.names import GROUP
 from kubectl_bluetooth.problem import OK, UNFINISHED, Problem
 from kubectl_bluetooth.terminal import Terminal
 

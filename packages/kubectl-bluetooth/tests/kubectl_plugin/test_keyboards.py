@@ -13,7 +13,7 @@ from kubectl_bluetooth.commands.pair import next_step
 from kubectl_bluetooth.commands.test import command as test_command
 from kubectl_bluetooth.commands.use import command
 from kubectl_bluetooth.model.claims.selection import Selection
-from kubectl_bluetooth.model.objects import PERIPHERALS
+from kubectl_bluetooth.model.kinds.peripherals import PERIPHERALS
 from kubectl_bluetooth.problem import Problem
 
 from .conftest import OVERVIEW, RecordedKubectl, refused

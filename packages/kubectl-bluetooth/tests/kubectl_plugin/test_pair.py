@@ -14,7 +14,8 @@ from kubectl_bluetooth.commands.pair import command
 from kubectl_bluetooth.commands.pair.command import Options, pair
 from kubectl_bluetooth.commands.pair.dialog import Dialog
 from kubectl_bluetooth.commands.pair.view import PairingView
-from kubectl_bluetooth.model.objects import Peripheral, Request, SeenDevice
+from kubectl_bluetooth.model.kinds.pairing_requests import Request, SeenDevice
+from kubectl_bluetooth.model.kinds.peripherals import Peripheral
 from kubectl_bluetooth.terminal import Terminal
 from rich.console import Console
 

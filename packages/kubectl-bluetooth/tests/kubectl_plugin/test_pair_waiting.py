@@ -2,7 +2,7 @@
 
 import pytest
 from kubectl_bluetooth.commands.pair import next_step
-from kubectl_bluetooth.model.objects import Peripheral
+from kubectl_bluetooth.model.kinds.peripherals import Peripheral
 from kubectl_bluetooth.problem import UNFINISHED, Problem
 
 CONNECTED = {"type": "Connected", "status": "True"}

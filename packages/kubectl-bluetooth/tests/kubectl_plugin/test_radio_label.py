@@ -1,7 +1,7 @@
 """The name by which the plugin and the page show a radio."""
 
 import pytest
-from kubectl_bluetooth.model.objects import Adapter
+from kubectl_bluetooth.model.kinds.adapters import Adapter
 
 
 @pytest.mark.parametrize(

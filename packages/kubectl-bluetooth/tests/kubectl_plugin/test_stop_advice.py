@@ -2,7 +2,7 @@
 
 import pytest
 from kubectl_bluetooth.commands.test import command
-from kubectl_bluetooth.model.objects import Peripheral
+from kubectl_bluetooth.model.kinds.peripherals import Peripheral
 
 
 class Namespace:

@@ -9,8 +9,8 @@ from kubectl_bluetooth.commands.pair import next_step
 from kubectl_bluetooth.commands.unpair import command
 from kubectl_bluetooth.commands.use import node_choice, preflight
 from kubectl_bluetooth.model.diagnosis.waiting import unscheduled
+from kubectl_bluetooth.model.kinds.peripherals import Peripheral
 from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
-from kubectl_bluetooth.model.objects import Peripheral
 from kubectl_bluetooth.model.programs import REPLICAS, our_claims, programs
 from kubectl_bluetooth.problem import Problem
 

@@ -8,7 +8,7 @@ from kubectl_bluetooth.commands.doctor.cluster import _conditions
 from kubectl_bluetooth.commands.listing import list_peripherals, rows
 from kubectl_bluetooth.commands.test.device_test import DeviceTest
 from kubectl_bluetooth.commands.unpair.command import steps
-from kubectl_bluetooth.model.objects import Peripheral
+from kubectl_bluetooth.model.kinds.peripherals import Peripheral
 from kubectl_bluetooth.problem import UNFINISHED, Problem
 
 from .conftest import RecordedKubectl

@@ -8,8 +8,8 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 
 from draplugin.kube import SECRETS, Api, ApiError, Object, Reflector, Resource
-from kubectl_bluetooth.model import login_secret
-from kubectl_bluetooth.model.objects import GROUP
+from kubectl_bluetooth.model.kinds import login_secret
+from kubectl_bluetooth.model.names import GROUP
 
 from .settings import Settings
 

@@ -21,7 +21,7 @@ from draplugin.kube import (
 )
 from kubectl_bluetooth.model.kinds.claims import Template
 from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
-from kubectl_bluetooth.model.objects import GROUP
+from kubectl_bluetooth.model.names import GROUP
 from kubectl_bluetooth.model.workloads import BEFORE, LABEL, RESTARTER, Workload
 
 from .cluster import Cluster

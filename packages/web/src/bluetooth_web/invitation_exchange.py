@@ -12,7 +12,7 @@ import secrets
 from collections.abc import Iterable
 
 from draplugin.kube import SECRETS, Conflict, NotFound, Object
-from kubectl_bluetooth.model.login_secret import (
+from kubectl_bluetooth.model.kinds.login_secret import (
     INVITATION,
     SESSION,
     TYPE,

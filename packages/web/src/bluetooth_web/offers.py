@@ -20,7 +20,7 @@ from kubectl_bluetooth.model.forecast.turn import (
     to_play,
     to_restart,
 )
-from kubectl_bluetooth.model.objects import is_address
+from kubectl_bluetooth.model.names import is_address
 from kubectl_bluetooth.model.participation import Role
 from kubectl_bluetooth.model.snapshot import Snapshot
 from kubectl_bluetooth.model.workloads import Workload

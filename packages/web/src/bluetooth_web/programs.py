@@ -24,8 +24,8 @@ from kubectl_bluetooth.model.forecast.forecast import Forecast, forecast, refusa
 from kubectl_bluetooth.model.forecast.gains import losses
 from kubectl_bluetooth.model.forecast.guests import guests_of, joined
 from kubectl_bluetooth.model.forecast.matching import wants
+from kubectl_bluetooth.model.kinds.peripherals import Peripheral
 from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
-from kubectl_bluetooth.model.objects import Peripheral
 from kubectl_bluetooth.model.snapshot import Controller as Device
 from kubectl_bluetooth.model.snapshot import Snapshot, as_attribute
 from kubectl_bluetooth.model.workloads import Workload

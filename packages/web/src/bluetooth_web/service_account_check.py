@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from draplugin.kube import SECRETS, Api, ApiError, Object, Resource
 from kubectl_bluetooth.model import authorization
-from kubectl_bluetooth.model.objects import GROUP
+from kubectl_bluetooth.model.names import GROUP
 
 _SELF_REVIEW = Resource(
     "authentication.k8s.io", "v1", "selfsubjectreviews", "SelfSubjectReview", namespaced=False

@@ -20,7 +20,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID
 from draplugin.kube import SECRETS, Api, Conflict
-from kubectl_bluetooth.model.login_secret import CERTIFICATE
+from kubectl_bluetooth.model.kinds.login_secret import CERTIFICATE
 
 _VALID_FOR = timedelta(days=820)  # Apple's systems refuse more than 825 (support.apple.com/103769)
 _RENEW_BEFORE = timedelta(days=30)

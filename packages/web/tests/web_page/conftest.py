@@ -13,7 +13,7 @@ from bluetooth_web.invitation_exchange import label_of
 from bluetooth_web.server import serve
 from bluetooth_web.settings import ACTIONS, Settings
 from draplugin.kube import SECRETS
-from kubectl_bluetooth.model.login_secret import TYPE as LOGIN
+from kubectl_bluetooth.model.kinds.login_secret import TYPE as LOGIN
 
 from .memory_api import CREATED, MemoryApi
 from .slices import follow_peripherals

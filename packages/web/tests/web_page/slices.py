@@ -2,7 +2,8 @@
 
 from draplugin.kube import DEVICECLASSES, NODES, RESOURCESLICES
 from kubectl_bluetooth.model.claims.single_claim import device_class
-from kubectl_bluetooth.model.objects import GROUP, Peripheral
+from kubectl_bluetooth.model.kinds.peripherals import Peripheral
+from kubectl_bluetooth.model.names import GROUP
 
 NODE = "den"
 

@@ -6,7 +6,7 @@ import pytest
 from bluetooth_web.cluster import OWN, PERIPHERALS, REQUESTS
 from bluetooth_web.views import DiscoveredDevice
 from draplugin.kube import SECRETS
-from kubectl_bluetooth.model.objects import SeenDevice
+from kubectl_bluetooth.model.kinds.pairing_requests import SeenDevice
 
 from ..shared.waiting import until
 from .conftest import DEN, HEARD, OTHER_PAD, PAD, SESSION, SETTINGS, login, request

@@ -5,7 +5,7 @@ from datetime import datetime
 import pytest
 from bluetooth_web.cluster import PERIPHERALS
 from bluetooth_web.views import Controller
-from kubectl_bluetooth.model.objects import DISCONNECT
+from kubectl_bluetooth.model.kinds.peripherals import DISCONNECT
 
 from .conftest import ATTIC, DEN, PAD
 from .memory_api import CREATED

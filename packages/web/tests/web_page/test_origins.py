@@ -5,7 +5,7 @@ import ssl
 
 import pytest
 from draplugin.kube import SECRETS
-from kubectl_bluetooth.model.login_secret import CERTIFICATE
+from kubectl_bluetooth.model.kinds.login_secret import CERTIFICATE
 
 from .conftest import PAD, SETTINGS, login
 

@@ -5,7 +5,7 @@ import re
 import pytest
 from bluetooth_web.cluster import PERIPHERALS
 from bluetooth_web.routes import players
-from kubectl_bluetooth.model.objects import PLAYER
+from kubectl_bluetooth.model.kinds.peripherals import PLAYER
 
 from .conftest import DEN, OTHER_PAD, PAD
 

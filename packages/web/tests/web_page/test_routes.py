@@ -2,7 +2,7 @@
 
 import pytest
 from bluetooth_web.cluster import ADAPTERS, OWN, PERIPHERALS, REQUESTS
-from kubectl_bluetooth.model.objects import address_of
+from kubectl_bluetooth.model.names import address_of
 
 from .conftest import ATTIC, DEN, HEARD, OTHER_PAD, PAD, request
 

@@ -6,7 +6,7 @@ import argparse
 import math
 import re
 
-from ..model.objects import parse_address
+from ..model.names import parse_address
 
 _UNITS = {"h": 3600, "m": 60, "s": 1, "ms": 0.001}
 _PART = r"([0-9]{1,6}(?:\.[0-9]{1,6})?)(ms|h|m|s)"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ..model.objects import PERIPHERALS, Peripheral
+from ..model.kinds.peripherals import PERIPHERALS, Peripheral
 from ..model.text import folded, readable
 from ..terminal import Terminal
 from .kubectl import Kubectl, KubectlError

@@ -16,7 +16,7 @@ from functools import cached_property
 from itertools import chain
 from typing import IO
 
-from ..model.objects import Object as Object
+from ..model.kinds.metadata import Object as Object
 
 # Matches the lines on stderr that are collected instead of printed: the errors of kubectl, the log
 # lines of its libraries (klog), and the last line of `kubectl __complete`.

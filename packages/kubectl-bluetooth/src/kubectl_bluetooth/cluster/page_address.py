@@ -7,7 +7,7 @@ import hashlib
 import ssl
 from contextlib import suppress
 
-from ..model.login_secret import CERTIFICATE, NAMESPACE
+from ..model.kinds.login_secret import CERTIFICATE, NAMESPACE
 from .kubectl import Kubectl, KubectlError, Object
 
 

@@ -14,8 +14,9 @@ from dataclasses import replace
 from functools import partial
 
 from ..model.kinds.claims import DeviceClass
+from ..model.kinds.peripherals import PERIPHERALS_WITH_VERSION
 from ..model.kinds.pods import Pod
-from ..model.objects import GROUP, PERIPHERALS_WITH_VERSION
+from ..model.names import GROUP
 from ..model.ownership import RESERVATION_POLICY
 from ..model.snapshot import Snapshot
 from .kubectl import Kubectl, KubectlError, Object

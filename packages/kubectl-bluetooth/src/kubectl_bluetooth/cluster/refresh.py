@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import TypeVar
 
-from ..model.objects import PERIPHERALS
+from ..model.kinds.peripherals import PERIPHERALS
 from ..model.snapshot import Snapshot
 from ..model.workloads import Workload
 from .kubectl import Kubectl, Object

@@ -6,7 +6,7 @@ import json
 from collections.abc import Iterator, Sequence
 
 from ..model.forecast.turn import Reserve
-from ..model.objects import PERIPHERALS
+from ..model.kinds.peripherals import PERIPHERALS
 from ..model.ownership import RESERVED_FOR, reservation_command
 from ..model.text import readable
 from ..problem import UNFINISHED, Problem

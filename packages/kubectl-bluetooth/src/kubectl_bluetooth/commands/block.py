@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ..cluster.kubectl import Kubectl
 from ..cluster.lookup import find
-from ..model.objects import PERIPHERALS, Peripheral
+from ..model.kinds.peripherals import PERIPHERALS, Peripheral
 from ..model.participation import part_of
 from ..problem import OK, UNFINISHED, Problem
 from ..terminal import Terminal

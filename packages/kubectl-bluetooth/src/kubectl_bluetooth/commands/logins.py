@@ -10,8 +10,8 @@ from typing import NamedTuple
 
 from ..cluster.kubectl import Kubectl, Object
 from ..cluster.page_address import address, fingerprint, found
-from ..model import login_secret
-from ..model.login_secret import NAMESPACE
+from ..model.kinds import login_secret
+from ..model.kinds.login_secret import NAMESPACE
 from ..model.text import folded, readable
 from ..problem import OK, USAGE, Problem
 from ..terminal import NARROW, Terminal

@@ -12,7 +12,7 @@ from ..cluster import read_cluster
 from ..cluster.kubectl import Kubectl, KubectlError
 from ..cluster.lookup import find
 from ..model.diagnosis.player_refusal import fixed_player, obstacle
-from ..model.objects import PERIPHERALS, PLAYER, Peripheral
+from ..model.kinds.peripherals import PERIPHERALS, PLAYER, Peripheral
 from ..model.players import in_game_of
 from ..problem import OK, UNFINISHED, Problem
 from ..terminal import Terminal

@@ -10,7 +10,7 @@ from ..cluster.lookup import find
 from ..cluster.read_cluster import read_if_used
 from ..model.claims.selection import Selection
 from ..model.diagnosis.rename_warning import broken_by_rename
-from ..model.objects import PERIPHERALS
+from ..model.kinds.peripherals import PERIPHERALS
 from ..model.text import readable
 from ..problem import OK, UNFINISHED, Problem
 from ..terminal import Terminal

@@ -15,7 +15,9 @@ import re
 import shlex
 
 from .finding import Finding
-from .objects import GROUP, Object, Peripheral
+from .kinds.metadata import Object
+from .kinds.peripherals import Peripheral
+from .names import GROUP
 
 # The name of the field of a Peripheral, and of the attribute in a ResourceSlice.
 RESERVED_FOR = "reservedFor"

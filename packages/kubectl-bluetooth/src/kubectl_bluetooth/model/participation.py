@@ -16,7 +16,7 @@ from dataclasses import dataclass, replace
 from enum import Enum, auto
 
 from .finding import Finding
-from .objects import Peripheral
+from .kinds.peripherals import Peripheral
 from .workloads import workload_of
 
 

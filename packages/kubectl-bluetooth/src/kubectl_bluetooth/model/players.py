@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from .finding import Finding
-from .objects import Peripheral
+from .kinds.peripherals import Peripheral
 from .participation import part_of
 
 

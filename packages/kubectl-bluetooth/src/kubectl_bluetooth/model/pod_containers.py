@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from .kinds.metadata import Object
 from .kinds.pods import PodSpec
-from .objects import Object
 
 FIELDS = ("containers", "initContainers")
 

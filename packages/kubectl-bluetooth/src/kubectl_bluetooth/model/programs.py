@@ -13,14 +13,11 @@ from functools import cached_property
 
 from . import replacement
 from .kinds.claims import Claim, Devices, Template
+from .kinds.metadata import Object
 from .kinds.pods import ClaimEntry, Container, Pod
 from .kinds.workloads import WorkloadObject
-from .objects import GROUP, Object
-from .snapshot import (
-    Controller,
-    Snapshot,
-    once_per_snapshot,
-)
+from .names import GROUP
+from .snapshot import Controller, Snapshot, once_per_snapshot
 from .workloads import CLAIM_ANNOTATION, CONTAINER_ANNOTATION, LABEL, OWN_CLAIM, Workload
 
 DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"

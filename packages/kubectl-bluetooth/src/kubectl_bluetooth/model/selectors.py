@@ -18,7 +18,7 @@ from enum import Enum
 from functools import lru_cache
 from typing import Any, NamedTuple
 
-from .objects import GROUP
+from .names import GROUP
 
 # The escape sequences that mean the same in CEL and in Python.
 _ESCAPE = r"""\\[abfnrtvxuU0-3"'\\]"""

@@ -15,15 +15,16 @@ from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from .finding import Finding
 from .kinds.claims import Claim, DeviceClass, Devices, Template
-from .kinds.metadata import Resource
+from .kinds.metadata import Object, Resource
 from .kinds.nodes import Node
+from .kinds.peripherals import Peripheral
 from .kinds.pods import Event, Pod
 from .kinds.quotas import Quota
 from .kinds.slices import Device, Slice, TaintRule
 from .kinds.storage import PersistentVolume, VolumeClaim
 from .kinds.taints import Taint
 from .kinds.workloads import WorkloadObject
-from .objects import GROUP, Object, Peripheral, address_of
+from .names import GROUP, address_of
 from .ownership import RESERVED_FOR
 from .selectors import Verdict
 from .verdict import fault, verdict

@@ -9,9 +9,9 @@ from __future__ import annotations
 import shlex
 
 from .finding import Finding, Status
-from .objects import Peripheral
+from .kinds.conditions import words_for
+from .kinds.peripherals import Peripheral
 from .ownership import kept_by_node
-from .reasons import words_for
 
 
 def verdict(known: Peripheral) -> Finding | None:

@@ -6,7 +6,7 @@ import json
 import re
 from typing import Any
 
-from ..model.objects import Object
+from ..model.kinds.metadata import Object
 
 # Strings that mean the same with and without quotes in every version of YAML, unless they are among
 # the reserved words below.

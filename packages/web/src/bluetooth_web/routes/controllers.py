@@ -7,7 +7,7 @@ import unicodedata
 from typing import Any
 
 from aiohttp import web
-from kubectl_bluetooth.model.objects import DISCONNECT, Peripheral
+from kubectl_bluetooth.model.kinds.peripherals import DISCONNECT, Peripheral
 from kubectl_bluetooth.model.text import readable
 
 from ..cluster import PERIPHERALS

@@ -6,7 +6,7 @@ import secrets
 
 from aiohttp import web
 from draplugin.kube import SECRETS
-from kubectl_bluetooth.model.login_secret import SESSION
+from kubectl_bluetooth.model.kinds.login_secret import SESSION
 
 from .. import invitation_exchange
 from ..middleware import COOKIE, PLAIN_COOKIE, login_of

@@ -13,7 +13,8 @@ from collections.abc import AsyncIterator
 
 from aiohttp import web
 from draplugin.kube import ApiError, NotFound
-from kubectl_bluetooth.model.objects import GROUP, Request, name_of
+from kubectl_bluetooth.model.kinds.pairing_requests import Request
+from kubectl_bluetooth.model.names import GROUP, name_of
 
 from ..cluster import OWN, REQUESTS, Cluster
 from ..invitation_exchange import label_of

@@ -6,7 +6,7 @@ from contextlib import suppress
 
 from aiohttp import web
 from draplugin.kube import ApiError
-from kubectl_bluetooth.model.objects import PLAYER, Peripheral
+from kubectl_bluetooth.model.kinds.peripherals import PLAYER, Peripheral
 
 from ..cluster import PERIPHERALS, Cluster
 from ..pages import CLUSTER, Refusal

@@ -19,8 +19,8 @@ from ...cluster.read_cluster import APP_LABEL, OPERATOR, RELAY
 from ...cluster.taints import has_taints
 from ...model.finding import Finding, Unchecked
 from ...model.kinds.claims import Claim
+from ...model.kinds.peripherals import Peripheral
 from ...model.kinds.pods import Pod
-from ...model.objects import Peripheral
 from ...model.operator_release import too_old
 from ...problem import OK, UNFINISHED
 from ...terminal import Terminal

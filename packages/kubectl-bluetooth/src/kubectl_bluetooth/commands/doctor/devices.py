@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterator, Sequence
 from ...model.diagnosis.checks import about, with_loss
 from ...model.diagnosis.mount_collisions import reads_input_of_node
 from ...model.finding import Finding
-from ...model.objects import Peripheral
+from ...model.kinds.peripherals import Peripheral
 from ...model.participation import Role, hindrance, part_of
 from ...model.players import vacancies
 from ...model.programs import our_claims, programs

@@ -9,7 +9,7 @@ from ...model.diagnosis.checks import about
 from ...model.diagnosis.mount_collisions import mounts_from_node
 from ...model.finding import Finding
 from ...model.kinds.pods import Pod
-from ...model.objects import GROUP
+from ...model.names import GROUP
 from ...model.programs import programs
 from ...model.snapshot import Snapshot
 

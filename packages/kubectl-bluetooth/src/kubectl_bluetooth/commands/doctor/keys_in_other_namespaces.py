@@ -13,7 +13,7 @@ from ...cluster.lists import Lists
 from ...cluster.read_cluster import DAEMONSET
 from ...model.finding import Finding
 from ...model.kinds.metadata import Metadata
-from ...model.objects import GROUP
+from ...model.names import GROUP
 
 _PLACES = r'--output=jsonpath={range .items[*]}{.metadata.namespace} {.metadata.name}{"\n"}{end}'
 

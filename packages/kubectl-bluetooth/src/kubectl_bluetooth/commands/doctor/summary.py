@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ...model.finding import Finding, Unchecked
-from ...model.objects import Peripheral
+from ...model.kinds.peripherals import Peripheral
 
 
 def summary(

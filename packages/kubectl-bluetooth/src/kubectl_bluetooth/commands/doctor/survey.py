@@ -24,7 +24,7 @@ from ...model.diagnosis.annotation_mistakes import misplaced, mistakes
 from ...model.diagnosis.mount_collisions import reads_input_of_node
 from ...model.kinds.pods import Pod
 from ...model.kinds.workloads import WorkloadObject
-from ...model.objects import GROUP
+from ...model.names import GROUP
 from ...model.snapshot import Snapshot
 from ...model.workloads import CLAIM_ANNOTATION, OWN_CLAIM
 from .host_bus import asks_bus

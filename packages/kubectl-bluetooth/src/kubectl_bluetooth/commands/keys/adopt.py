@@ -14,7 +14,9 @@ import json
 from ...cluster import stored_keys
 from ...cluster.kubectl import Kubectl, Object
 from ...cluster.stored_keys import HELD, IDENTITY, RADIO, REQUEST
-from ...model.objects import ADAPTERS, PERIPHERALS, name_of, parse_address
+from ...model.kinds.adapters import ADAPTERS
+from ...model.kinds.peripherals import PERIPHERALS
+from ...model.names import name_of, parse_address
 from ...problem import OK, UNFINISHED, USAGE, Problem
 from ...terminal import Terminal
 from .key_comparison import has_same_key

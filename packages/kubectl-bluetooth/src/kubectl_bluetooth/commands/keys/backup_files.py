@@ -15,7 +15,7 @@ from typing import Any
 from ...cluster import stored_keys
 from ...cluster.kubectl import Object
 from ...cluster.stored_keys import FORMAT, Objects
-from ...model.objects import GROUP, is_address, name_of
+from ...model.names import GROUP, is_address, name_of
 from ...model.text import readable
 from ...problem import USAGE, Problem
 from .documents import DamagedError, parse

@@ -13,7 +13,7 @@ import struct
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ...model.objects import is_address, name_of
+from ...model.names import is_address, name_of
 from ...model.text import readable
 from ...problem import USAGE, Problem
 from . import bluez_info

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ...model.objects import name_of
+from ...model.names import name_of
 from ...terminal import Terminal
 from . import import_plan
 from .bluez_folder import Bond

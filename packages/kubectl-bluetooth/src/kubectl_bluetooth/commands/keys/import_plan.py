@@ -13,7 +13,7 @@ from collections.abc import Collection, Mapping, Sequence
 from ...cluster import stored_keys
 from ...cluster.kubectl import Object
 from ...cluster.stored_keys import BLOCKED, IDENTITY, RADIO, Objects
-from ...model.objects import GROUP
+from ...model.names import GROUP
 from .bluez_folder import Bond
 from .key_comparison import has_same_key
 

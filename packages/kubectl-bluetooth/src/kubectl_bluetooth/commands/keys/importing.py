@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ...cluster.kubectl import Kubectl
-from ...model.objects import address_of, name_of
+from ...model.names import address_of, name_of
 from ...problem import OK, UNFINISHED, USAGE, Problem
 from ...terminal import Terminal
 from . import bluez_folder, import_plan

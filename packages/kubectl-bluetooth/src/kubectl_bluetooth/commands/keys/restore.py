@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from ...cluster import stored_keys
 from ...cluster.kubectl import Kubectl
-from ...model.objects import name_of
+from ...model.names import name_of
 from ...problem import USAGE, Problem
 from ...terminal import Terminal
 from . import backup_files

@@ -22,7 +22,7 @@ from collections.abc import Collection
 from ...cluster import stored_keys
 from ...cluster.kubectl import Object
 from ...cluster.stored_keys import RESTORED, marks
-from ...model.objects import GROUP
+from ...model.names import GROUP
 
 # The annotations of an object in a backup: its UID, its generation, and the time of the backup.
 SAVED_FROM = f"{GROUP}/saved-from"

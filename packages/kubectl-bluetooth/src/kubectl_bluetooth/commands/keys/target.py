@@ -10,7 +10,8 @@ from typing import Self
 from ...cluster import stored_keys
 from ...cluster.kubectl import Kubectl, KubectlError
 from ...cluster.stored_keys import Objects
-from ...model.objects import ADAPTERS, PERIPHERALS
+from ...model.kinds.adapters import ADAPTERS
+from ...model.kinds.peripherals import PERIPHERALS
 from ...problem import OK, UNFINISHED, Problem
 from ...terminal import Terminal
 from .namespace import operator_namespace

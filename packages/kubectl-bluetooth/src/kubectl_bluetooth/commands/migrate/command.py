@@ -16,7 +16,9 @@ from pathlib import Path
 from ...cluster.kubectl import Kubectl, KubectlError, Object
 from ...cluster.stored_keys import IDENTITY, NAMESPACE, RADIO, SECRET_TYPE, served_kinds
 from ...model import go_operator
-from ...model.objects import ADAPTERS, GROUP, PERIPHERALS
+from ...model.kinds.adapters import ADAPTERS
+from ...model.kinds.peripherals import PERIPHERALS
+from ...model.names import GROUP
 from ...problem import OK, UNFINISHED, USAGE, Problem
 from ...terminal import Terminal
 from .plan import PAIRINGS, Found, Step, notes, steps, stops

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 from ...cluster.kubectl import Object
 from ...cluster.stored_keys import IDENTITY, RADIO, new_secret
-from ...model.objects import is_address, name_of
+from ...model.names import is_address, name_of
 
 _BOND = "bluetooth-bond-"
 _IDENTITY = "bluetooth-identity-"

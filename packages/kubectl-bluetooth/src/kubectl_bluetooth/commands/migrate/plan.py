@@ -15,7 +15,9 @@ from dataclasses import dataclass
 
 from ...cluster.kubectl import Object
 from ...model import go_operator
-from ...model.objects import ADAPTERS, GROUP, PERIPHERALS
+from ...model.kinds.adapters import ADAPTERS
+from ...model.kinds.peripherals import PERIPHERALS
+from ...model.names import GROUP
 from ...model.text import readable
 from .go_secrets import Copy, copies
 

@@ -21,18 +21,10 @@ from ...cluster import lookup
 from ...cluster.device_names import ask_for_name
 from ...cluster.kubectl import Kubectl, KubectlError, Object
 from ...cluster.lookup import find
-from ...model.objects import (
-    ADAPTERS,
-    GROUP,
-    OPEN,
-    PAIRED,
-    PERIPHERALS,
-    REQUESTS,
-    Adapter,
-    Peripheral,
-    Request,
-    name_of,
-)
+from ...model.kinds.adapters import ADAPTERS, Adapter
+from ...model.kinds.pairing_requests import OPEN, PAIRED, REQUESTS, Request
+from ...model.kinds.peripherals import PERIPHERALS, Peripheral
+from ...model.names import GROUP, name_of
 from ...problem import OK, UNFINISHED, Problem
 from ...terminal import Terminal
 from ...terminal.operator_timeout import OperatorTimeout

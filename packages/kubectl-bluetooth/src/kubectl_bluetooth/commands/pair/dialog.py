@@ -13,7 +13,7 @@ from enum import Enum
 from fnmatch import fnmatchcase
 
 from ...cluster.kubectl import Object
-from ...model.objects import OPEN, Request, SeenDevice
+from ...model.kinds.pairing_requests import OPEN, Request, SeenDevice
 
 _KEYS = string.digits[1:] + string.ascii_lowercase
 _ENTER = "\r\n"

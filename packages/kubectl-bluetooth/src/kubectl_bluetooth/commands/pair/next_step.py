@@ -16,7 +16,7 @@ from ...model.forecast.forecast import Forecast, forecast
 from ...model.forecast.guests import is_undecided, template_with_guests, would_keep_room
 from ...model.forecast.matching import wants
 from ...model.forecast.turn import Turn, advice, notes, to_restart
-from ...model.objects import Peripheral
+from ...model.kinds.peripherals import Peripheral
 from ...model.ownership import about_node_keyboard
 from ...model.participation import Role, part_of
 from ...model.programs import Program, allocated_to, program_of, programs

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from rich.console import Console, ConsoleOptions, RenderResult
 from rich.text import Text
 
-from ...model.objects import Request
+from ...model.kinds.pairing_requests import Request
 from ...terminal.tables import device_table
 from .dialog import Dialog, Question, in_use, question
 from .digits import large

@@ -12,7 +12,8 @@ from ...cluster.kubectl import Kubectl, KubectlError, Object
 from ...model.claims import printed_claim, single_claim
 from ...model.claims.hidraw_parameters import HIDRAW, fitted
 from ...model.claims.selection import Selection
-from ...model.objects import Condition, Peripheral
+from ...model.kinds.conditions import Condition
+from ...model.kinds.peripherals import Peripheral
 from ...model.text import readable
 from ...problem import UNFINISHED, Problem
 

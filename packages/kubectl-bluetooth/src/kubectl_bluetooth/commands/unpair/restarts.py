@@ -16,8 +16,8 @@ from ...model.diagnosis.checks import ENDS_PROGRAM
 from ...model.forecast.forecast import Forecast, forecast
 from ...model.forecast.shortage import advice_without_missing
 from ...model.forecast.turn import advice, to_restart, to_stop_rivals
+from ...model.kinds.peripherals import Peripheral
 from ...model.kinds.pods import Pod
-from ...model.objects import Peripheral
 from ...model.programs import Program, allocated_to, our_claims, programs
 from ...model.snapshot import Snapshot
 from ...model.text import readable

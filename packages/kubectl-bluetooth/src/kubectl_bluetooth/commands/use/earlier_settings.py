@@ -13,7 +13,7 @@ from dataclasses import replace
 from ...model.claims.selection import RESET, Selection
 from ...model.claims.template import template
 from ...model.kinds.claims import Template
-from ...model.objects import Peripheral
+from ...model.kinds.peripherals import Peripheral
 from ...model.programs import Program
 from .options import Options
 

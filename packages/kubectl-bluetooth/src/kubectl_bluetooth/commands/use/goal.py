@@ -12,10 +12,11 @@ from ...model.claims.template import has_preset_game, template
 from ...model.diagnosis import mount_collisions, privilege
 from ...model.diagnosis.mount_collisions import Collision
 from ...model.kinds.claims import Template
+from ...model.kinds.peripherals import Peripheral
 from ...model.kinds.pods import Container
 from ...model.kinds.workloads import WorkloadObject
 from ...model.managers import is_of_helm
-from ...model.objects import GROUP, Peripheral
+from ...model.names import GROUP
 from ...model.programs import REVISION, Program, revision_of
 from ...model.snapshot import Snapshot
 from ...model.variables import PROTON, SDL

@@ -8,7 +8,7 @@ from ...model.claims.hidraw_parameters import HIDRAW, WARNINGS, WHICH_DEVICES
 from ...model.claims.selection import Selection
 from ...model.forecast.matching import can_get
 from ...model.kinds.claims import DeviceClass, Template
-from ...model.objects import GROUP
+from ...model.names import GROUP
 from ...model.snapshot import Snapshot
 from ...problem import USAGE, Problem
 

@@ -18,7 +18,7 @@ from ...model.diagnosis.mount_collisions import Collision
 from ...model.kinds.pods import Container, Mount, Volume
 from ...model.kinds.workloads import WorkloadObject
 from ...model.managers import source_of
-from ...model.objects import GROUP
+from ...model.names import GROUP
 from ...model.pod_containers import in_their_lists
 from ...model.snapshot import Controller
 from ...model.text import readable

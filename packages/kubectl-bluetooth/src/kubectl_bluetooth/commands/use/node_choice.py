@@ -10,7 +10,7 @@ from ...cluster.kubectl import Object
 from ...model.forecast.forecast import Forecast
 from ...model.forecast.placement import HOSTNAME, command_to_keep, hostname_of
 from ...model.kinds.workloads import WorkloadObject
-from ...model.objects import GROUP
+from ...model.names import GROUP
 from ...model.snapshot import Snapshot
 from ...terminal import Terminal
 

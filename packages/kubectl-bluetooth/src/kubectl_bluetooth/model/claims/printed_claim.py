@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ..objects import Object, Peripheral
+from ..kinds.metadata import Object
+from ..kinds.peripherals import Peripheral
 from . import speakers
 from .hidraw_parameters import fitted
 from .selection import DEVICE_CLASS, Selection

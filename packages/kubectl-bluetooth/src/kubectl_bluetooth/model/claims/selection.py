@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from ..kinds.claims import KEEP_ROOM, Config, Template
-from ..objects import GROUP, parse_address
+from ..names import GROUP, parse_address
 from ..ownership import RESERVED_FOR
 from ..workloads import Workload
 from .selector_mismatch import AVAILABLE, compared_with

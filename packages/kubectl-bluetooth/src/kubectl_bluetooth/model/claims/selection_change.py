@@ -9,7 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from ..objects import Peripheral, address_of
+from ..kinds.peripherals import Peripheral
+from ..names import address_of
 from ..programs import Program, allocated_to
 from ..snapshot import Snapshot
 from .selection import Selection

@@ -6,7 +6,9 @@ import re
 import unicodedata
 from copy import deepcopy
 
-from ..objects import GROUP, NO_NAME, Object, Peripheral
+from ..kinds.metadata import Object
+from ..kinds.peripherals import NO_NAME, Peripheral
+from ..names import GROUP
 from . import speakers
 from .selection import DEVICE_CLASS as DEVICE_CLASS
 

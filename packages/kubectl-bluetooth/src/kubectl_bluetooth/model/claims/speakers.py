@@ -6,7 +6,9 @@ requests the media bus of the speaker's radio: the DRA device that gives a pod t
 
 from __future__ import annotations
 
-from ..objects import GROUP, Object, Peripheral
+from ..kinds.metadata import Object
+from ..kinds.peripherals import Peripheral
+from ..names import GROUP
 
 DEVICE_CLASS = "bluetooth-media"
 _ATTRIBUTES = f'device.attributes["{GROUP}"]'

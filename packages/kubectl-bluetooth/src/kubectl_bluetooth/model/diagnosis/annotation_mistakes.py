@@ -8,7 +8,7 @@ from difflib import SequenceMatcher
 from ..finding import Finding
 from ..kinds.pods import Pod
 from ..kinds.workloads import WorkloadObject
-from ..objects import GROUP
+from ..names import GROUP
 from ..workloads import CLAIM_ANNOTATION, CONTAINER_ANNOTATION, OWN_CLAIM
 
 

@@ -26,13 +26,7 @@ from ..kinds.pods import ClaimEntry, Pod
 from ..kinds.workloads import WorkloadObject
 from ..managers import manager_of, source_of
 from ..ownership import selected_namespace
-from ..programs import (
-    PodClaim,
-    Program,
-    allocated_to,
-    is_for_media_bus,
-    our_claims,
-)
+from ..programs import PodClaim, Program, allocated_to, is_for_media_bus, our_claims
 from ..snapshot import Controller, Snapshot
 from ..text import readable
 from ..workloads import CONTAINER_ANNOTATION, OWN_CLAIM, Workload

@@ -14,8 +14,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from ..kinds.claims import Devices
+from ..kinds.metadata import Object
 from ..kinds.pods import Container, Mount, PodSpec, Volume
-from ..objects import Object
 from ..pod_containers import in_their_lists
 from ..programs import has_discovery
 from ..snapshot import Snapshot

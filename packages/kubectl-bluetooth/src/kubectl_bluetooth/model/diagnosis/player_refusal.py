@@ -13,7 +13,7 @@ from ..claims.selection import RESET, SWITCHED_ON, Selection
 from ..claims.selection_change import FIXED_PLAYER, combined
 from ..finding import Finding
 from ..kinds.claims import Claim
-from ..objects import Peripheral
+from ..kinds.peripherals import Peripheral
 from ..participation import part_of
 from ..players import in_game_of
 from ..programs import allocated_to, programs

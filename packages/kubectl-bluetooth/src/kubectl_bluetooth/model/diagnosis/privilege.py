@@ -14,9 +14,9 @@ from collections.abc import Iterator
 from ..finding import Finding
 from ..forecast.matching import can_get
 from ..kinds.claims import Devices
+from ..kinds.metadata import Object
 from ..kinds.pods import Container, PodSpec
 from ..managers import source_of
-from ..objects import Object
 from ..pod_containers import in_their_lists
 from ..programs import Program, has_discovery
 from ..snapshot import Snapshot

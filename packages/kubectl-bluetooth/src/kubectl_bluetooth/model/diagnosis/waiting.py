@@ -18,7 +18,7 @@ from ..forecast.matching import can_get, matching
 from ..forecast.safety import refusal_to_scale
 from ..forecast.shortage import shortage
 from ..kinds.pods import Pod
-from ..objects import address_of
+from ..names import address_of
 from ..programs import PodClaim, Program
 from ..snapshot import Snapshot
 from .containers import STARTING, describe_command

@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from ..claims.selector_mismatch import expressions
 from ..kinds.claims import Devices, RequestOption
-from ..objects import GROUP
+from ..names import GROUP
 from ..selectors import Verdict, verdict
 from ..snapshot import Controller, Snapshot, once_per_snapshot
 from .matching import matching, may_be_ours, untolerated

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 from ..claims.selection import Selection
 from ..kinds.claims import GUESTS, Devices, Template
-from ..objects import Peripheral
+from ..kinds.peripherals import Peripheral
 from ..participation import Part, Role, part_of
 from ..programs import Program, allocated_to, our_claims, program_of
 from ..snapshot import Controller, Snapshot, once_per_snapshot

@@ -11,7 +11,7 @@ from ..claims.selection_change import about_named
 from ..claims.selector_mismatch import compared_with, expressions, mismatch, reserved
 from ..finding import Finding
 from ..kinds.claims import Devices, RequestOption
-from ..objects import GROUP, address_of
+from ..names import GROUP, address_of
 from ..programs import Program
 from ..replacement import is_rolling
 from ..snapshot import Controller, Snapshot

@@ -1,6 +1,6 @@
-"""The objects of Kubernetes that the plugin and the web page read, as typed values.
+"""The objects that the plugin and the web page read, as typed values: ours and those of Kubernetes.
 
-Each `parse` takes JSON as the API server returns it, and accepts that any field is missing. Some
-values have the field `raw`, which keeps that JSON, for code that writes a patch or prints
-an object.
+Each `parse` takes JSON as the API server returns it, and accepts that any field is missing, because
+the operator can be older or newer than these programs. Some values have the field `raw`, which
+keeps that JSON, for code that writes a patch or prints an object.
 """

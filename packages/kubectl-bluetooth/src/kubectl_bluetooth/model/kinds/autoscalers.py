@@ -5,9 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Self
 
-from ..objects import Object
 from ..workloads import Workload
-from .metadata import Metadata, Resource, at
+from .metadata import Metadata, Object, Resource, at
 
 
 @dataclass(frozen=True)

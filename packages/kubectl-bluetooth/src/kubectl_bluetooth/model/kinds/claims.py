@@ -8,9 +8,9 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import NamedTuple, Self
 
-from ..objects import GROUP, Object
+from ..names import GROUP
 from ..workloads import LABEL, Workload
-from .metadata import Metadata, Resource, at
+from .metadata import Metadata, Object, Resource, at
 from .taints import Toleration
 
 # These annotations of a claim list request names, with commas between them. The first names the

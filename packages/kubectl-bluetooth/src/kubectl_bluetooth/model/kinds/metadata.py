@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from ..objects import Object
+Object = dict[str, Any]  # an object of the API server
 
 
 def at(item: Object, *path: str) -> Any:

@@ -5,8 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import NamedTuple, Self
 
-from ..objects import Object
-from .metadata import Metadata, Resource, at
+from .metadata import Metadata, Object, Resource, at
 from .taints import Taint
 
 

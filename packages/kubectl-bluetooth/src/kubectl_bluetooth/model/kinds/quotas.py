@@ -6,8 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Self
 
-from ..objects import Object
-from .metadata import Metadata, Resource, at
+from .metadata import Metadata, Object, Resource, at
 
 
 @dataclass(frozen=True)

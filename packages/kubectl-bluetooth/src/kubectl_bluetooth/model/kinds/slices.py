@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from ..objects import GROUP, Object
+from ..names import GROUP
 from ..selectors import Verdict, verdict
 from .claims import DeviceClass, selectors_of
-from .metadata import Metadata, at
+from .metadata import Metadata, Object, at
 from .taints import Taint
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import NamedTuple, Self
 
-from ..objects import Object
+from .metadata import Object
 
 
 @dataclass(frozen=True)

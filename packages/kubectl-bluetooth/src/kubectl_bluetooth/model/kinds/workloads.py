@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple, Self
 
-from ..objects import Condition, Object
 from ..workloads import CLAIM_ANNOTATION, OWN_CLAIM, Workload
-from .metadata import Metadata, Resource, at
+from .conditions import Condition
+from .metadata import Metadata, Object, Resource, at
 from .pods import Pod
 
 

@@ -1,8 +1,4 @@
-"""Parses Adapters, Peripherals and PairingRequests for the kubectl plugin and the web page.
-
-The operator that wrote an object can be older or newer than these programs, so every field can be
-missing.
-"""
+"""Peripherals, which represent the paired devices, and the last known charge of their batteries."""
 
 from __future__ import annotations
 
@@ -10,22 +6,18 @@ import re
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
+from datetime import datetime
 from typing import Any, Self
 
-from .battery import Charge
-from .reasons import CONNECTED_BY_CABLE, words_for
-from .text import folded, readable
-from .workloads import workload_of
+from ..names import GROUP, address_of
+from ..text import folded, readable
+from ..workloads import workload_of
+from .conditions import CONNECTED_BY_CABLE, Condition, is_answered, words_for
+from .metadata import Object
 
-Object = dict[str, Any]  # an object of the API server
-GROUP = "bluetooth.liken.sh"
-ADAPTERS = f"adapters.{GROUP}"
 PERIPHERALS = f"peripherals.{GROUP}"
 # kubectl finds this name without a search through all API groups.
 PERIPHERALS_WITH_VERSION = f"peripherals.v1alpha1.{GROUP}"
-REQUESTS = f"pairingrequests.{GROUP}"
-OPEN = "Open"
-PAIRED = "Paired"
 # The annotation that asks the operator to disconnect a device. The operator removes the annotation
 # when it is done.
 DISCONNECT = f"{GROUP}/disconnect"
@@ -34,61 +26,43 @@ PLAYER = f"{GROUP}/player"
 NO_NAME = "Unnamed device"
 # A command would take such a name for an option, or for the address of another device.
 _MISLEADING_NAME = re.compile(r"^-|([0-9a-f]{2}[-:_]?){6}", re.IGNORECASE)
+_UNITS = (("d", 86_400), ("h", 3600), ("min", 60))
+
+
+def ago(seconds: float) -> str:
+    """Format an age as a text such as "3 h ago". Less than a minute gives an empty string."""
+    return next(
+        (f"{seconds // size:.0f} {unit} ago" for unit, size in _UNITS if seconds >= size), ""
+    )
 
 
 @dataclass(frozen=True)
-class Condition:
-    """One entry of `status.conditions` of a Kubernetes object."""
+class Charge:
+    """The last known battery charge of a device."""
 
-    # "True", "False" or "Unknown". Empty if the object lacks the condition.
-    status: str = ""
-    reason: str = ""
-    message: str = ""
-    # The condition's lastTransitionTime.
-    since: str = field(default="", compare=False)
-
-    @classmethod
-    def of(cls, item: Object, type_: str) -> Self:
-        """Return an object's condition of this type, or an empty Condition if it is missing."""
-        return cls.all_of(item).get(type_, cls())
+    percentage: int
+    is_low: bool = False
+    # When the device last had this charge, in seconds since the epoch. None while the device is
+    # reporting it.
+    at: float | None = None
 
     @classmethod
-    def all_of(cls, item: Object) -> dict[str, Self]:
-        """Return the conditions of an object by their type."""
-        names = ("status", "reason", "message", "lastTransitionTime")
-        return {
-            found["type"]: cls(*(readable(found.get(name) or "") for name in names))
-            for found in (item.get("status") or {}).get("conditions") or ()
-        }
+    def of(cls, last: dict[str, Any] | None, present: int | None) -> Self | None:
+        """Return the charge from the status of a Peripheral, or None if no charge is known.
 
+        `last` is `status.lastBattery`. Without it the result is the current percentage, `present`,
+        which is all that a status in the format of liken's Go operator contains.
+        """
+        if not last or "percentage" not in last:
+            return None if present is None else cls(present)
+        at = datetime.fromisoformat(last["time"]).timestamp() if "time" in last else None
+        return cls(last["percentage"], last.get("low", False), at)
 
-@dataclass(frozen=True)
-class Adapter:
-    """A parsed Adapter object, which represents one Bluetooth radio of the cluster."""
-
-    name: str
-    node: str
-    ready: Condition
-    # The name to show: the alias, or else the name of the node, or else the name of the object.
-    label: str = ""
-    # Whether `spec.unused` excludes the radio from pairings.
-    is_unused: bool = False
-
-    @classmethod
-    def parse(cls, item: Object) -> Self:
-        """Parse an Adapter object as the API server returns it."""
-        name = item["metadata"]["name"]
-        node = item.get("status", {}).get("node", "")
-        spec = item.get("spec", {})
-        alias = readable(spec.get("alias", ""))
-        # Every radio with a Switch controller may be named "Nintendo", which tells none apart.
-        label = readable(node or name) if alias in ("", "Nintendo") else alias
-        return cls(name, node, Condition.of(item, "Ready"), label, spec.get("unused", False))
-
-    @property
-    def advice(self) -> str:
-        """The operator's message about why the radio is not ready, or an empty string if it is."""
-        return "" if self.ready.status == "True" else self.ready.message
+    def text(self, now: float) -> str:
+        """Format the charge as a text such as "4 % (low, 3 h ago)"."""
+        age = "" if self.at is None else ago(now - self.at)
+        notes = ", ".join(filter(None, ("low" if self.is_low else "", age)))
+        return f"{self.percentage} %{notes and f' ({notes})'}"
 
 
 @dataclass(frozen=True)
@@ -130,7 +104,7 @@ class Peripheral:
     # Whether `spec.useCable` lets pods get the input of the device over a USB cable.
     may_use_cable: bool = False
     # The condition Stable, which a gamepad has from a fault until it has worked for a minute.
-    stable: Condition = Condition()
+    stable: Condition = field(default_factory=Condition)
     types_letters: bool = False
     # The only namespace whose pods may get the device. If it is empty, any namespace may.
     reserved_for: str = ""
@@ -140,7 +114,7 @@ class Peripheral:
     has_player_request: bool = False
     # The condition Guest, and the claim and the pods to which the gamepad is lent, each as
     # namespace/name. `participation.part_of` interprets them.
-    guest: Condition = Condition()
+    guest: Condition = field(default_factory=Condition)
     guest_claim: str = ""
     guest_pods: tuple[str, ...] = ()
     # Whether `reserved_for` is the operator's own reservation, which lapses by itself.
@@ -189,7 +163,7 @@ class Peripheral:
             tuple(status.get("pods", [])),
             spec.get("trusted") is False,
             "deletionTimestamp" in item["metadata"],
-            _is_answered(item),
+            is_answered(item),
             spec.get("sharedWithNode", False),
             Charge.of(status.get("lastBattery"), percentage),
             status.get("lastConnectedAt", ""),
@@ -290,134 +264,3 @@ class Peripheral:
         """
         workloads = tuple(dict.fromkeys(map(workload_of, self.pods)))
         return workloads or tuple(f"claim {claim}" for claim in self.claims)
-
-
-def _is_answered(item: Object) -> bool:
-    """Return whether the operator has written a status for the object's current generation."""
-    status = item.get("status", {})
-    generation = item["metadata"].get("generation", 0)
-    return bool(status) and status.get("observedGeneration", generation) >= generation
-
-
-def address_of(name: str) -> str:
-    """Convert an object's name to its Bluetooth address: a0-ab-51-33-b7-12 to A0:AB:51:33:B7:12."""
-    return name.upper().replace("-", ":")
-
-
-def name_of(address: str) -> str:
-    """Convert a Bluetooth address to its object's name: A0:AB:51:33:B7:12 to a0-ab-51-33-b7-12."""
-    return address.lower().replace(":", "-")
-
-
-def parse_address(text: str) -> str:
-    """Parse a Bluetooth address that a user has typed, and return it in upper case with colons.
-
-    The text may contain colons, dashes, underscores as in BlueZ's logs, or no separators. The
-    result is empty if the text is not an address.
-    """
-    pattern = r"(?:dev_)?([0-9a-f]{2}([-:_]?[0-9a-f]{2}){5})"
-    if not (found := re.fullmatch(pattern, text.strip(), re.IGNORECASE)):
-        return ""
-    return ":".join(re.findall("[0-9A-F]{2}", found[1].upper()))
-
-
-def is_address(text: str) -> bool:
-    """Return whether a text is a Bluetooth address that is written with colons or dashes."""
-    return re.fullmatch(r"([0-9a-f]{2}-){5}[0-9a-f]{2}", name_of(text)) is not None
-
-
-@dataclass(frozen=True)
-class SeenDevice:
-    """A device in pairing mode that the radio has found for a PairingRequest."""
-
-    address: str
-    name: str = ""
-    # The type that the device reports, such as "gamepad".
-    kind: str = ""
-    # The best signal strength so far: "weak", "medium" or "strong".
-    signal: str = ""
-    # The node on which a pod is using the device through another radio, if there is one.
-    used_on: str = ""
-
-
-@dataclass(frozen=True)
-class Request:
-    """A parsed PairingRequest object, which shows the progress of one pairing."""
-
-    name: str
-    phase: str = ""
-    reason: str = ""
-    message: str = ""
-    # The address of the device that the user has approved.
-    device: str = ""
-    seen: tuple[SeenDevice, ...] = ()
-    # The passkey or PIN of the pairing.
-    digits: str = ""
-    # How many digits the user has typed on the device, if the device reports that.
-    entered: int | None = None
-    peripheral: str = ""
-    # Whether the operator has written a status for the current spec.
-    is_answered: bool = False
-    adapter: str = ""
-    # The time at which the radio stops listening for this request.
-    closes_at: str = ""
-    # The likely reason why the request is stuck, and the remedy.
-    likely_cause: str = ""
-    # Whether `spec.cancel` is set.
-    is_canceled: bool = False
-    # The condition Pairing, without which the operator does not touch the approved device.
-    is_pairing: bool = False
-
-    @classmethod
-    def parse(cls, item: Object) -> Self:
-        """Parse a PairingRequest object as the API server returns it."""
-        status = item.get("status", {})
-        passkey = status.get("passkey") or {}
-        if not isinstance(passkey, dict):  # format 1 stores only the digits
-            passkey = {"digits": str(passkey)}
-        return cls(
-            name=item["metadata"]["name"],
-            phase=status.get("phase", ""),
-            # All conditions of a request have the same reason.
-            reason=Condition.of(item, "Complete").reason,
-            message=readable(status.get("message", "")),
-            device=item.get("spec", {}).get("device", ""),
-            seen=tuple(_seen(device) for device in status.get("seen", [])),
-            digits=readable(passkey.get("digits", "")),
-            entered=passkey.get("entered"),
-            peripheral=status.get("peripheral", ""),
-            is_answered=_is_answered(item),
-            adapter=item.get("spec", {}).get("adapter", ""),
-            likely_cause=readable(status.get("likelyCause", "")),
-            closes_at=status.get("windowClosesAt", ""),
-            is_canceled=item.get("spec", {}).get("cancel", False),
-            is_pairing=Condition.of(item, "Pairing").status == "True",
-        )
-
-    @property
-    def finished(self) -> bool:
-        """Whether the request has ended, successfully or not."""
-        return self.phase in (PAIRED, "Expired", "Failed")
-
-    @property
-    def may_be_too_late(self) -> bool:
-        """Whether only the end of this cancelled request shows if the cancellation was in time.
-
-        Ask this of the API server's answer to the write of `spec.cancel`. If it is False, the
-        request can simply be deleted.
-        """
-        return self.is_canceled and (self.is_pairing or self.finished)
-
-    @property
-    def sentence(self) -> str:
-        """The text about the progress of a pairing that the plugin and the web page show.
-
-        It is the operator's status message, which can assume that the user writes YAML. So for some
-        reasons of a finished request, such as PinRequired, a sentence from `words_for` replaces it.
-        """
-        return (self.finished and words_for(self.reason).sentence) or self.message
-
-
-def _seen(device: Object) -> SeenDevice:
-    texts = (readable(device.get(name, "")) for name in ("name", "kind", "signal", "usedOn"))
-    return SeenDevice(device["address"], *texts)

@@ -1,9 +1,46 @@
-"""Translates the reasons in the operator's conditions into plain words for the user."""
+"""The conditions of an object, and plain words for the reasons in the operator's conditions."""
 
 from __future__ import annotations
 
 import re
-from typing import NamedTuple
+from dataclasses import dataclass, field
+from typing import NamedTuple, Self
+
+from ..text import readable
+from .metadata import Object
+
+
+@dataclass(frozen=True)
+class Condition:
+    """One entry of `status.conditions` of a Kubernetes object."""
+
+    # "True", "False" or "Unknown". Empty if the object lacks the condition.
+    status: str = ""
+    reason: str = ""
+    message: str = ""
+    # The condition's lastTransitionTime.
+    since: str = field(default="", compare=False)
+
+    @classmethod
+    def of(cls, item: Object, type_: str) -> Self:
+        """Return an object's condition of this type, or an empty Condition if it is missing."""
+        return cls.all_of(item).get(type_, cls())
+
+    @classmethod
+    def all_of(cls, item: Object) -> dict[str, Self]:
+        """Return the conditions of an object by their type."""
+        names = ("status", "reason", "message", "lastTransitionTime")
+        return {
+            found["type"]: cls(*(readable(found.get(name) or "") for name in names))
+            for found in (item.get("status") or {}).get("conditions") or ()
+        }
+
+
+def is_answered(item: Object) -> bool:
+    """Return whether the operator has written a status for the object's current generation."""
+    status = item.get("status", {})
+    generation = item["metadata"].get("generation", 0)
+    return bool(status) and status.get("observedGeneration", generation) >= generation
 
 
 class Words(NamedTuple):

@@ -12,8 +12,9 @@ import base64
 import hashlib
 from datetime import datetime
 
-from .objects import GROUP, Object
-from .text import readable
+from ..names import GROUP
+from ..text import readable
+from .metadata import Object
 
 NAMESPACE = "bluetooth-web"
 TYPE = f"{GROUP}/login"

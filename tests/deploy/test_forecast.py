@@ -14,7 +14,7 @@ from kubectl_bluetooth.model.claims.single_claim import device_class
 from kubectl_bluetooth.model.forecast.forecast import forecast
 from kubectl_bluetooth.model.forecast.gains import playable
 from kubectl_bluetooth.model.forecast.turn import Restart, Start, Stop, to_play, to_restart
-from kubectl_bluetooth.model.programs import allocated_to, program_of
+from kubectl_bluetooth.model.programs.program import allocated_to, program_of
 from kubectl_bluetooth.model.workloads import Workload
 
 from harness.cluster import controlplane

@@ -17,7 +17,7 @@ import yaml
 from kubectl_bluetooth.cluster.kubectl import Kubectl
 from kubectl_bluetooth.commands.doctor.survey import read_workloads, survey
 from kubectl_bluetooth.commands.doctor.workloads import findings
-from kubectl_bluetooth.model.variables import PROTON, SDL
+from kubectl_bluetooth.model.programs.variables import PROTON, SDL
 
 from harness.cluster.scheduling import NO_INPUT_NODE
 from harness.waiting import wait_until

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from hatchling.builders.sdist import SdistBuilder
-from kubectl_bluetooth.model.operator_release import OLDEST_OPERATOR
+from kubectl_bluetooth.model.installation.operator_release import OLDEST_OPERATOR
 from packaging.requirements import Requirement
 from packaging.version import Version
 

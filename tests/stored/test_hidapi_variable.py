@@ -3,7 +3,7 @@
 import pytest
 from kubectl_bluetooth.commands.use.command import Options
 from kubectl_bluetooth.model.claims.selection import Selection
-from kubectl_bluetooth.model.variables import SDL
+from kubectl_bluetooth.model.programs.variables import SDL
 
 from tools.compatibility.samples.workloads import CASES, run_use
 

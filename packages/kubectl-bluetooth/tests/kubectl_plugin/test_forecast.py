@@ -6,8 +6,8 @@ import pytest
 from kubectl_bluetooth.commands.doctor.workloads import findings
 from kubectl_bluetooth.model.diagnosis.checks import diagnose
 from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
-from kubectl_bluetooth.model.managers import manager_of, source_of
-from kubectl_bluetooth.model.programs import program_of
+from kubectl_bluetooth.model.programs.managers import manager_of, source_of
+from kubectl_bluetooth.model.programs.program import program_of
 
 from .household import (
     GAME,

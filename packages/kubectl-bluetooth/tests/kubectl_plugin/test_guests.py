@@ -22,7 +22,7 @@ from kubectl_bluetooth.model.finding import Finding
 from kubectl_bluetooth.model.forecast.guests import lost_guests
 from kubectl_bluetooth.model.forecast.turn import to_play
 from kubectl_bluetooth.model.kinds.claims import GUESTS, KEEP_ROOM
-from kubectl_bluetooth.model.programs import program_of
+from kubectl_bluetooth.model.programs.program import program_of
 from kubectl_bluetooth.problem import Problem
 
 from .conftest import RecordedKubectl

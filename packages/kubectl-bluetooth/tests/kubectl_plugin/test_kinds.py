@@ -4,7 +4,7 @@ import pytest
 from kubectl_bluetooth.model import selectors
 from kubectl_bluetooth.model.diagnosis.checks import diagnose
 from kubectl_bluetooth.model.kinds.claims import Devices
-from kubectl_bluetooth.model.programs import has_discovery, programs
+from kubectl_bluetooth.model.programs.program import has_discovery, programs
 from kubectl_bluetooth.model.snapshot import Snapshot
 from kubectl_bluetooth.model.workloads import Workload
 

@@ -7,10 +7,10 @@ from kubectl_bluetooth.cluster.lists import Lists
 from kubectl_bluetooth.commands.doctor import page
 from kubectl_bluetooth.commands.use import remarks
 from kubectl_bluetooth.commands.use.goal import Goal
-from kubectl_bluetooth.model import operator_release
+from kubectl_bluetooth.model.installation import operator_release
+from kubectl_bluetooth.model.installation.operator_release import too_old
 from kubectl_bluetooth.model.kinds.pods import Pod
-from kubectl_bluetooth.model.operator_release import too_old
-from kubectl_bluetooth.model.programs import program_of
+from kubectl_bluetooth.model.programs.program import program_of
 
 from .household import GAME, household, stopped
 

@@ -9,8 +9,8 @@ from kubectl_bluetooth.model.diagnosis.privilege import HIDAPI
 from kubectl_bluetooth.model.kinds.claims import Devices
 from kubectl_bluetooth.model.kinds.pods import PodSpec
 from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
-from kubectl_bluetooth.model.programs import Program
-from kubectl_bluetooth.model.variables import SDL
+from kubectl_bluetooth.model.programs.program import Program
+from kubectl_bluetooth.model.programs.variables import SDL
 
 from .conftest import RecordedKubectl, refused
 from .household import GAME

@@ -8,8 +8,8 @@ from kubectl_bluetooth.cluster.kubectl import KubectlError
 from kubectl_bluetooth.model.forecast.safety import refusal_to_scale
 from kubectl_bluetooth.model.forecast.turn import advice
 from kubectl_bluetooth.model.kinds.autoscalers import Autoscaler
-from kubectl_bluetooth.model.programs import program_of
-from kubectl_bluetooth.model.replacement import holdup
+from kubectl_bluetooth.model.programs.program import program_of
+from kubectl_bluetooth.model.programs.replacement import holdup
 
 from .conftest import RecordedKubectl, refused
 from .household import GAME, App, Objects, forecast_of, household

@@ -11,7 +11,7 @@ from kubectl_bluetooth.commands.use import node_choice, preflight
 from kubectl_bluetooth.model.diagnosis.waiting import unscheduled
 from kubectl_bluetooth.model.kinds.peripherals import Peripheral
 from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
-from kubectl_bluetooth.model.programs import REPLICAS, our_claims, programs
+from kubectl_bluetooth.model.programs.program import REPLICAS, our_claims, programs
 from kubectl_bluetooth.problem import Problem
 
 from .household import GAME, NAMES, App, Home, Person, forecast_of, household, stopped

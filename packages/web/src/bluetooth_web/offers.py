@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
+from kubectl_bluetooth.model.devices.participation import Role
 from kubectl_bluetooth.model.forecast.forecast import Forecast, forecast
 from kubectl_bluetooth.model.forecast.guests import is_undecided, would_keep_room
 from kubectl_bluetooth.model.forecast.matching import wants
@@ -21,7 +22,6 @@ from kubectl_bluetooth.model.forecast.turn import (
     to_restart,
 )
 from kubectl_bluetooth.model.names import is_address
-from kubectl_bluetooth.model.participation import Role
 from kubectl_bluetooth.model.snapshot import Snapshot
 from kubectl_bluetooth.model.workloads import Workload
 

@@ -17,7 +17,6 @@ from functools import cached_property
 
 from aiohttp import web
 from draplugin.kube import ApiError, Object
-from kubectl_bluetooth.model import programs as shared
 from kubectl_bluetooth.model.claims.selection import Selection
 from kubectl_bluetooth.model.diagnosis.checks import Stage, diagnose
 from kubectl_bluetooth.model.forecast.forecast import Forecast, forecast, refusals
@@ -26,6 +25,7 @@ from kubectl_bluetooth.model.forecast.guests import guests_of, joined
 from kubectl_bluetooth.model.forecast.matching import wants
 from kubectl_bluetooth.model.kinds.peripherals import Peripheral
 from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
+from kubectl_bluetooth.model.programs import program as shared
 from kubectl_bluetooth.model.snapshot import Controller as Device
 from kubectl_bluetooth.model.snapshot import Snapshot, as_attribute
 from kubectl_bluetooth.model.workloads import Workload

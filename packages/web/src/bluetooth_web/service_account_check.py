@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from draplugin.kube import SECRETS, Api, ApiError, Object, Resource
-from kubectl_bluetooth.model import authorization
+from kubectl_bluetooth.model.installation import authorization
 from kubectl_bluetooth.model.names import GROUP
 
 _SELF_REVIEW = Resource(

@@ -12,13 +12,12 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 
 from draplugin.kube import Object
+from kubectl_bluetooth.model.devices.participation import Part, Role, part_of, vacancies
 from kubectl_bluetooth.model.kinds.adapters import Adapter
 from kubectl_bluetooth.model.kinds.conditions import CONNECTED_BY_CABLE, ON_USB_CABLE, Condition
 from kubectl_bluetooth.model.kinds.pairing_requests import Request, SeenDevice
 from kubectl_bluetooth.model.kinds.peripherals import Peripheral, ago
 from kubectl_bluetooth.model.names import name_of
-from kubectl_bluetooth.model.participation import Part, Role, part_of
-from kubectl_bluetooth.model.players import vacancies
 from kubectl_bluetooth.model.text import folded
 
 from .words import (

@@ -13,11 +13,11 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from functools import partial
 
+from ..model.devices.ownership import RESERVATION_POLICY
 from ..model.kinds.claims import DeviceClass
 from ..model.kinds.peripherals import PERIPHERALS_WITH_VERSION
 from ..model.kinds.pods import Pod
 from ..model.names import GROUP
-from ..model.ownership import RESERVATION_POLICY
 from ..model.snapshot import Snapshot
 from .kubectl import Kubectl, KubectlError, Object
 from .lists import Kind, Lists, is_missing, list_as_stored, list_kinds

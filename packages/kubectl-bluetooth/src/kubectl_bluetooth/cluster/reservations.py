@@ -5,9 +5,9 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Sequence
 
+from ..model.devices.ownership import RESERVED_FOR, reservation_command
 from ..model.forecast.turn import Reserve
 from ..model.kinds.peripherals import PERIPHERALS
-from ..model.ownership import RESERVED_FOR, reservation_command
 from ..model.text import readable
 from ..problem import UNFINISHED, Problem
 from ..terminal import Terminal

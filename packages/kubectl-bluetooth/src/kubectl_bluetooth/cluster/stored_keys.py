@@ -16,10 +16,10 @@ import re
 from dataclasses import dataclass, field
 from typing import Literal
 
+from ..model.devices.ownership import RESERVED_FOR
 from ..model.kinds.adapters import ADAPTERS
 from ..model.kinds.peripherals import DISCONNECT, PERIPHERALS, PLAYER
 from ..model.names import GROUP
-from ..model.ownership import RESERVED_FOR
 from .kubectl import Kubectl, KubectlError, Object
 
 NAMESPACE = "bluetooth-system"

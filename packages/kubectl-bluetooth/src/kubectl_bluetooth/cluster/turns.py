@@ -25,8 +25,8 @@ from ..model.forecast.turn import (
 from ..model.kinds.autoscalers import Autoscaler
 from ..model.kinds.pods import Pod
 from ..model.kinds.workloads import WorkloadObject
-from ..model.managers import options_to_last
-from ..model.programs import REPLICAS
+from ..model.programs.managers import options_to_last
+from ..model.programs.program import REPLICAS
 from ..model.snapshot import Snapshot
 from ..model.text import readable
 from ..model.workloads import Workload

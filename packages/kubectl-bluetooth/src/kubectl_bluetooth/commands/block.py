@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from ..cluster.kubectl import Kubectl
 from ..cluster.lookup import find
+from ..model.devices.participation import part_of
 from ..model.kinds.peripherals import PERIPHERALS, Peripheral
-from ..model.participation import part_of
 from ..problem import OK, UNFINISHED, Problem
 from ..terminal import Terminal
 from ..terminal.operator_timeout import OperatorTimeout

@@ -14,7 +14,7 @@ from ..cluster.workload_lookup import named_controllers
 from ..model.claims import hidraw_parameters, printed_claim, single_claim, speakers
 from ..model.claims.selection import Selection
 from ..model.claims.template import devices_for
-from ..model.ownership import about_node_keyboard
+from ..model.devices.ownership import about_node_keyboard
 from ..problem import OK, USAGE, Problem
 from ..terminal import Terminal
 from ..terminal.output import write

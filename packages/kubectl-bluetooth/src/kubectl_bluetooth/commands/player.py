@@ -11,9 +11,9 @@ from contextlib import suppress
 from ..cluster import read_cluster
 from ..cluster.kubectl import Kubectl, KubectlError
 from ..cluster.lookup import find
+from ..model.devices.participation import in_game_of
 from ..model.diagnosis.player_refusal import fixed_player, obstacle
 from ..model.kinds.peripherals import PERIPHERALS, PLAYER, Peripheral
-from ..model.players import in_game_of
 from ..problem import OK, UNFINISHED, Problem
 from ..terminal import Terminal
 from ..terminal.operator_timeout import OperatorTimeout

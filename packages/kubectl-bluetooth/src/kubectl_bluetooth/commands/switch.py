@@ -11,6 +11,7 @@ from ..cluster import read_cluster, reservations, rollout, turns
 from ..cluster.kubectl import Kubectl, KubectlError
 from ..cluster.outage import outlast
 from ..cluster.workload_lookup import workload_and_devices
+from ..model.devices.participation import vacancies
 from ..model.finding import Finding
 from ..model.forecast import handover
 from ..model.forecast.guests import guests_of, joined
@@ -19,8 +20,7 @@ from ..model.forecast.shortage import advice_without_missing
 from ..model.forecast.turn import Reserve, Start, Turn, notes, refusal_of, to_go_back
 from ..model.kinds.pods import Pod
 from ..model.kinds.workloads import WorkloadObject
-from ..model.players import vacancies
-from ..model.programs import allocated_to, our_claims, program_of
+from ..model.programs.program import allocated_to, our_claims, program_of
 from ..model.snapshot import Snapshot
 from ..model.text import readable
 from ..model.workloads import START_TIMEOUT, Workload

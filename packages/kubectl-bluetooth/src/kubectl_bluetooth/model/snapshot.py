@@ -13,6 +13,8 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property, wraps
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
+from .devices.ownership import RESERVED_FOR
+from .devices.verdict import fault, verdict
 from .finding import Finding
 from .kinds.claims import Claim, DeviceClass, Devices, Template
 from .kinds.metadata import Object, Resource
@@ -25,9 +27,7 @@ from .kinds.storage import PersistentVolume, VolumeClaim
 from .kinds.taints import Taint
 from .kinds.workloads import WorkloadObject
 from .names import GROUP, address_of
-from .ownership import RESERVED_FOR
 from .selectors import Verdict
-from .verdict import fault, verdict
 from .workloads import SCREEN, Workload
 
 # The longest value of a device attribute in a ResourceSlice, in bytes.

@@ -18,10 +18,10 @@ from ...cluster.lists import Lists
 from ...cluster.read_cluster import APP_LABEL, OPERATOR, RELAY
 from ...cluster.taints import has_taints
 from ...model.finding import Finding, Unchecked
+from ...model.installation.operator_release import too_old
 from ...model.kinds.claims import Claim
 from ...model.kinds.peripherals import Peripheral
 from ...model.kinds.pods import Pod
-from ...model.operator_release import too_old
 from ...problem import OK, UNFINISHED
 from ...terminal import Terminal
 from ...terminal.output import write

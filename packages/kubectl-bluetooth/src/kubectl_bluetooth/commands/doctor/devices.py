@@ -5,15 +5,14 @@ from __future__ import annotations
 import shlex
 from collections.abc import Collection, Iterator, Sequence
 
+from ...model.devices.participation import Role, hindrance, part_of, vacancies
+from ...model.devices.verdict import verdict
 from ...model.diagnosis.checks import about, with_loss
 from ...model.diagnosis.mount_collisions import reads_input_of_node
 from ...model.finding import Finding
 from ...model.kinds.peripherals import Peripheral
-from ...model.participation import Role, hindrance, part_of
-from ...model.players import vacancies
-from ...model.programs import our_claims, programs
+from ...model.programs.program import our_claims, programs
 from ...model.snapshot import Snapshot
-from ...model.verdict import verdict
 from ...model.workloads import Workload
 
 

@@ -10,7 +10,7 @@ from ...model.diagnosis.mount_collisions import mounts_from_node
 from ...model.finding import Finding
 from ...model.kinds.pods import Pod
 from ...model.names import GROUP
-from ...model.programs import programs
+from ...model.programs.program import programs
 from ...model.snapshot import Snapshot
 
 _BUS = "/run/dbus"

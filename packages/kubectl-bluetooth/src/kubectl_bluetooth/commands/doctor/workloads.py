@@ -21,7 +21,7 @@ from ...model.forecast.placement import neighbours, nodes_of
 from ...model.forecast.shortage import RECREATE
 from ...model.forecast.turn import notes_on_tools, to_stop_rivals
 from ...model.kinds.claims import DeviceClass
-from ...model.programs import (
+from ...model.programs.program import (
     Program,
     allocated_to,
     has_discovery,
@@ -29,7 +29,7 @@ from ...model.programs import (
     our_claims,
     programs,
 )
-from ...model.replacement import is_rolling
+from ...model.programs.replacement import is_rolling
 from ...model.snapshot import Snapshot
 from .devices import without_claim
 

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from ...cluster.kubectl import Kubectl, KubectlError, Object
 from ...cluster.stored_keys import IDENTITY, NAMESPACE, RADIO, SECRET_TYPE, served_kinds
-from ...model import go_operator
+from ...model.installation import go_operator
 from ...model.kinds.adapters import ADAPTERS
 from ...model.kinds.peripherals import PERIPHERALS
 from ...model.names import GROUP

@@ -14,7 +14,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from ...cluster.kubectl import Object
-from ...model import go_operator
+from ...model.installation import go_operator
 from ...model.kinds.adapters import ADAPTERS
 from ...model.kinds.peripherals import PERIPHERALS
 from ...model.names import GROUP

@@ -97,7 +97,7 @@ def _after_pairing(kubectl: Kubectl, terminal: Terminal, options: Options, devic
     from ...cluster.claim_output import print_yaml
     from ...model.claims import printed_claim, single_claim, speakers
     from ...model.claims.selection import Selection
-    from ...model.participation import part_of
+    from ...model.devices.participation import part_of
     from . import next_step
 
     paired = find(kubectl, device)

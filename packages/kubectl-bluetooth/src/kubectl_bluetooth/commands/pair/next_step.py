@@ -10,6 +10,8 @@ from ...cluster import read_cluster, rollout, turns
 from ...cluster.kubectl import Kubectl, KubectlError
 from ...cluster.lookup import find
 from ...model.claims import selection_change
+from ...model.devices.ownership import about_node_keyboard
+from ...model.devices.participation import Role, part_of
 from ...model.diagnosis.checks import ENDS_PROGRAM, use_again, with_loss
 from ...model.finding import Finding
 from ...model.forecast.forecast import Forecast, forecast
@@ -17,9 +19,7 @@ from ...model.forecast.guests import is_undecided, template_with_guests, would_k
 from ...model.forecast.matching import wants
 from ...model.forecast.turn import Turn, advice, notes, to_restart
 from ...model.kinds.peripherals import Peripheral
-from ...model.ownership import about_node_keyboard
-from ...model.participation import Role, part_of
-from ...model.programs import Program, allocated_to, program_of, programs
+from ...model.programs.program import Program, allocated_to, program_of, programs
 from ...model.snapshot import Controller, Snapshot
 from ...model.text import readable
 from ...problem import OK, UNFINISHED, Problem

@@ -18,12 +18,12 @@ from ...cluster.lookup import find
 from ...cluster.read_cluster import OUR_SLICES
 from ...model.claims.hidraw_parameters import HIDRAW, WHICH_DEVICES
 from ...model.claims.single_claim import NO_INPUT
+from ...model.devices.ownership import about_node_keyboard
+from ...model.devices.participation import Role, part_of
 from ...model.forecast.safety import refusal_to_scale
 from ...model.kinds.peripherals import PERIPHERALS, Peripheral
 from ...model.kinds.pods import Pod
 from ...model.names import GROUP
-from ...model.ownership import about_node_keyboard
-from ...model.participation import Role, part_of
 from ...model.snapshot import Snapshot
 from ...model.text import readable
 from ...problem import OK, UNFINISHED, Problem

@@ -18,7 +18,7 @@ from ...model.forecast.shortage import advice_without_missing
 from ...model.forecast.turn import advice, to_restart, to_stop_rivals
 from ...model.kinds.peripherals import Peripheral
 from ...model.kinds.pods import Pod
-from ...model.programs import Program, allocated_to, our_claims, programs
+from ...model.programs.program import Program, allocated_to, our_claims, programs
 from ...model.snapshot import Snapshot
 from ...model.text import readable
 from ...model.workloads import Workload

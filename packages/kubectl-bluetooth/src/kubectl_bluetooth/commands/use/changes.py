@@ -13,8 +13,8 @@ from ...model.claims import single_claim
 from ...model.claims.selection import FIXED_ORDER_ANNOTATION, NO_WAKE_PRESS_ANNOTATION, Selection
 from ...model.kinds.claims import Template
 from ...model.kinds.workloads import WorkloadObject
-from ...model.managers import options_to_last
-from ...model.programs import Program
+from ...model.programs.managers import options_to_last
+from ...model.programs.program import Program
 from ...model.snapshot import Snapshot
 from ...model.workloads import CLAIM_ANNOTATION, CONTAINER_ANNOTATION
 from ...terminal.steps import Step

@@ -14,7 +14,7 @@ from ...model.claims.selection import RESET, Selection
 from ...model.claims.template import template
 from ...model.kinds.claims import Template
 from ...model.kinds.peripherals import Peripheral
-from ...model.programs import Program
+from ...model.programs.program import Program
 from .options import Options
 
 # The settings that `use` refuses if the claim has no gamepad to which they apply.

@@ -1,4 +1,4 @@
-"""Sets the variables of `model.variables` in a container, and removes them when not needed."""
+"""Sets the `model.programs.variables` in a container, and removes them when not needed."""
 
 from __future__ import annotations
 
@@ -6,10 +6,9 @@ import copy
 from collections.abc import Iterator, Mapping
 
 from ...cluster.kubectl import Kubectl, KubectlError, Object
-from ...model.kinds.pods import Container
+from ...model.kinds.pods import Container, in_their_lists
 from ...model.kinds.workloads import WorkloadObject
-from ...model.pod_containers import in_their_lists
-from ...model.variables import PROTON, SDL, Variable
+from ...model.programs.variables import PROTON, SDL, Variable
 from . import workload_patch
 
 # For each variable that `use` is to set, the name of its container. The others are removed.

@@ -12,7 +12,7 @@ from ...model.forecast.forecast import Forecast
 from ...model.forecast.guests import LostGuest, lost_guests
 from ...model.forecast.turn import Move, stopped_by
 from ...model.kinds.pods import Pod
-from ...model.programs import Program
+from ...model.programs.program import Program
 from ...model.snapshot import Snapshot
 from ...problem import OK, UNFINISHED, Problem
 from ...terminal import Terminal, steps

@@ -15,11 +15,11 @@ from ...model.kinds.claims import Template
 from ...model.kinds.peripherals import Peripheral
 from ...model.kinds.pods import Container
 from ...model.kinds.workloads import WorkloadObject
-from ...model.managers import is_of_helm
 from ...model.names import GROUP
-from ...model.programs import REVISION, Program, revision_of
+from ...model.programs.managers import is_of_helm
+from ...model.programs.program import REVISION, Program, revision_of
+from ...model.programs.variables import PROTON, SDL
 from ...model.snapshot import Snapshot
-from ...model.variables import PROTON, SDL
 from ...model.workloads import CONTAINER_ANNOTATION, OWN_CLAIM
 from . import environment, fixed_paths, hidraw_option, preflight, workload_patch
 from .options import Options

@@ -9,7 +9,7 @@ from ...cluster.read_cluster import TEMPLATES
 from ...cluster.taints import has_taints
 from ...model.claims import tolerations
 from ...model.kinds.claims import Template
-from ...model.programs import Program
+from ...model.programs.program import Program
 from ...model.snapshot import Snapshot
 from ...terminal.steps import Step
 

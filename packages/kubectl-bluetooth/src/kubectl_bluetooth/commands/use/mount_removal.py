@@ -15,11 +15,10 @@ from typing import NamedTuple
 from ...cluster.kubectl import Object
 from ...model.diagnosis import mount_collisions
 from ...model.diagnosis.mount_collisions import Collision
-from ...model.kinds.pods import Container, Mount, Volume
+from ...model.kinds.pods import Container, Mount, Volume, in_their_lists
 from ...model.kinds.workloads import WorkloadObject
-from ...model.managers import source_of
 from ...model.names import GROUP
-from ...model.pod_containers import in_their_lists
+from ...model.programs.managers import source_of
 from ...model.snapshot import Controller
 from ...model.text import readable
 from ...problem import UNFINISHED, Problem

@@ -10,8 +10,8 @@ from functools import partial
 
 from ...cluster import reservations
 from ...cluster.kubectl import Kubectl
+from ...model.devices.ownership import NOT_SHARED, RESERVED_FOR, about_node_keyboard
 from ...model.kinds.peripherals import PERIPHERALS, Peripheral
-from ...model.ownership import NOT_SHARED, RESERVED_FOR, about_node_keyboard
 from ...model.text import readable
 from ...problem import UNFINISHED, Problem
 from ...terminal import Terminal

@@ -13,6 +13,7 @@ from ...model.diagnosis.waiting import in_use
 from ...model.finding import Finding
 from ...model.forecast.forecast import Forecast
 from ...model.forecast.handover import forecast_with_handover
+from ...model.forecast.safety import volume_loss
 from ...model.forecast.turn import (
     Move,
     Stop,
@@ -23,11 +24,10 @@ from ...model.forecast.turn import (
     to_stop_rivals,
 )
 from ...model.kinds.claims import DeviceClass, Template
-from ...model.programs import Program, allocated_to, program_of
-from ...model.replacement import holdup
+from ...model.programs.program import Program, allocated_to, program_of
+from ...model.programs.replacement import holdup
 from ...model.snapshot import Snapshot
 from ...model.text import readable
-from ...model.volumes import volume_loss
 from ...model.workloads import Workload
 from ...problem import UNFINISHED, Problem
 from ...terminal import Terminal

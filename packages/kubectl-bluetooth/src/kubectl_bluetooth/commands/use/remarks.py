@@ -11,11 +11,11 @@ from ...model.diagnosis import input_reader, mount_collisions, privilege
 from ...model.diagnosis.mount_collisions import Collision
 from ...model.finding import Finding
 from ...model.forecast.guests import obstacle_to_guests
-from ...model.managers import manager_of
-from ...model.operator_release import too_old
-from ...model.programs import Program, our_claims
+from ...model.installation.operator_release import too_old
+from ...model.programs.managers import manager_of
+from ...model.programs.program import Program, our_claims
+from ...model.programs.variables import SDL
 from ...model.snapshot import Controller, Snapshot
-from ...model.variables import SDL
 from ...model.workloads import OWN_CLAIM
 from . import environment, fixed_paths, guest_option, hidraw_option, mount_removal, player_order
 from .goal import Goal

@@ -11,7 +11,7 @@ from ...model.forecast import handover
 from ...model.forecast.forecast import Forecast
 from ...model.forecast.turn import Reserve
 from ...model.kinds.claims import Devices
-from ...model.programs import Program
+from ...model.programs.program import Program
 from ...model.snapshot import Controller, Snapshot
 from ...model.text import readable
 from ...terminal import Terminal

@@ -10,8 +10,8 @@ from itertools import count
 from ...cluster.kubectl import Kubectl, KubectlError
 from ...model.forecast.forecast import Forecast
 from ...model.forecast.placement import neighbours, nodes_of, possible_nodes
-from ...model.managers import options_to_last
-from ...model.programs import Program, is_for_media_bus, our_claims, programs
+from ...model.programs.managers import options_to_last
+from ...model.programs.program import Program, is_for_media_bus, our_claims, programs
 from ...model.snapshot import Snapshot
 from ...model.workloads import SCREEN, Workload
 from ...problem import OK, USAGE, Problem

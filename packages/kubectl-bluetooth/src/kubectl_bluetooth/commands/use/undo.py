@@ -9,7 +9,7 @@ from ...cluster.kubectl import Kubectl
 from ...cluster.read_cluster import TEMPLATES
 from ...model.kinds.claims import Devices
 from ...model.kinds.workloads import WorkloadObject
-from ...model.programs import REPLICAS, allocated_to, program_of
+from ...model.programs.program import REPLICAS, allocated_to, program_of
 from ...model.workloads import SCREEN
 from ...problem import OK
 from ...terminal import Terminal, steps

@@ -9,9 +9,8 @@ from functools import reduce
 
 from ...cluster.kubectl import Object
 from ...model.claims.template import is_made_for
-from ...model.kinds.pods import Container
+from ...model.kinds.pods import CONTAINER_FIELDS, Container, in_their_lists
 from ...model.kinds.workloads import WorkloadObject
-from ...model.pod_containers import FIELDS, in_their_lists
 from ...model.workloads import BEFORE, CLAIM_ANNOTATION, CONTAINER_ANNOTATION, OWN_CLAIM
 from ...problem import USAGE, Problem
 
@@ -29,7 +28,7 @@ def merged(*patches: Object) -> Object:
 def _merged(first: Object, second: Object) -> Object:
     result = dict(first)
     for key, change in second.items():
-        if key in FIELDS:
+        if key in CONTAINER_FIELDS:
             by_name = {container["name"]: container for container in first.get(key, ())}
             by_name |= {
                 container["name"]: _merged_container(by_name.get(container["name"], {}), container)
@@ -58,7 +57,9 @@ def changes_claims(patch: Object) -> bool:
     """Return whether a patch changes the claims of the pods, or the annotation for a claim."""
     pod = patch.get("spec", {}).get("template", {})
     spec = pod.get("spec", {})
-    in_container = any("resources" in found for field in FIELDS for found in spec.get(field, ()))
+    in_container = any(
+        "resources" in found for field in CONTAINER_FIELDS for found in spec.get(field, ())
+    )
     annotations = pod.get("metadata", {}).get("annotations", {})
     is_annotated = not {CLAIM_ANNOTATION, CONTAINER_ANNOTATION}.isdisjoint(annotations)
     return is_annotated or "resourceClaims" in spec or in_container

@@ -8,14 +8,14 @@ from ...cluster.claim_output import is_missing
 from ...cluster.kubectl import Kubectl, Object
 from ...model.claims import single_claim
 from ...model.claims.selection import Selection
+from ...model.devices.ownership import about_node_keyboard
 from ...model.diagnosis import mount_collisions
 from ...model.kinds.workloads import WorkloadObject
-from ...model.managers import source_of
-from ...model.ownership import about_node_keyboard
-from ...model.programs import Program
+from ...model.programs.managers import source_of
+from ...model.programs.program import Program
+from ...model.programs.variables import SDL
 from ...model.snapshot import Snapshot
 from ...model.text import readable
-from ...model.variables import SDL
 from ...model.workloads import SCREEN
 from ...terminal import Terminal
 from ...terminal.output import to_yaml

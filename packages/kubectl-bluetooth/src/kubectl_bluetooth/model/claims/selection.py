@@ -10,9 +10,9 @@ import shlex
 from collections.abc import Iterable
 from dataclasses import dataclass
 
+from ..devices.ownership import RESERVED_FOR
 from ..kinds.claims import KEEP_ROOM, Config, Template
 from ..names import GROUP, parse_address
-from ..ownership import RESERVED_FOR
 from ..workloads import Workload
 from .selector_mismatch import AVAILABLE, compared_with
 

@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from ..kinds.peripherals import Peripheral
 from ..names import address_of
-from ..programs import Program, allocated_to
+from ..programs.program import Program, allocated_to
 from ..snapshot import Snapshot
 from .selection import Selection
 from .selector_mismatch import REMOTE, fits

@@ -8,7 +8,7 @@ taints, such a pod is deleted whenever its controller sleeps.
 from __future__ import annotations
 
 from ..kinds.claims import Devices
-from ..programs import Program, our_claims
+from ..programs.program import Program, our_claims
 from ..snapshot import Snapshot
 from ..workloads import OWN_CLAIM
 

@@ -14,6 +14,7 @@ from enum import Enum, auto
 from functools import partial
 
 from ..claims.selection import Selection
+from ..devices.ownership import selected_namespace
 from ..finding import Finding, Status
 from ..forecast.forecast import Forecast, forecast, refusals
 from ..forecast.gains import Gain, losses
@@ -24,9 +25,8 @@ from ..forecast.turn import advice
 from ..kinds.claims import Claim, Template
 from ..kinds.pods import ClaimEntry, Pod
 from ..kinds.workloads import WorkloadObject
-from ..managers import manager_of, source_of
-from ..ownership import selected_namespace
-from ..programs import PodClaim, Program, allocated_to, is_for_media_bus, our_claims
+from ..programs.managers import manager_of, source_of
+from ..programs.program import PodClaim, Program, allocated_to, is_for_media_bus, our_claims
 from ..snapshot import Controller, Snapshot
 from ..text import readable
 from ..workloads import CONTAINER_ANNOTATION, OWN_CLAIM, Workload

@@ -16,7 +16,7 @@ from typing import NamedTuple
 
 from ..kinds.claims import Devices
 from ..kinds.pods import Container, Pod, PodSpec
-from ..programs import DEFAULT_CONTAINER, Program
+from ..programs.program import DEFAULT_CONTAINER, Program
 from ..workloads import CONTAINER_ANNOTATION, OWN_CLAIM, Workload
 from .mount_collisions import mounts_from_node, mounts_input, mounts_udev
 

@@ -15,9 +15,8 @@ from dataclasses import dataclass, replace
 
 from ..kinds.claims import Devices
 from ..kinds.metadata import Object
-from ..kinds.pods import Container, Mount, PodSpec, Volume
-from ..pod_containers import in_their_lists
-from ..programs import has_discovery
+from ..kinds.pods import Container, Mount, PodSpec, Volume, in_their_lists
+from ..programs.program import has_discovery
 from ..snapshot import Snapshot
 
 LOSS = (

@@ -11,12 +11,11 @@ from dataclasses import replace
 
 from ..claims.selection import RESET, SWITCHED_ON, Selection
 from ..claims.selection_change import FIXED_PLAYER, combined
+from ..devices.participation import in_game_of, part_of
 from ..finding import Finding
 from ..kinds.claims import Claim
 from ..kinds.peripherals import Peripheral
-from ..participation import part_of
-from ..players import in_game_of
-from ..programs import allocated_to, programs
+from ..programs.program import allocated_to, programs
 from ..snapshot import Snapshot
 
 _DOCTOR = "kubectl bluetooth doctor"

@@ -15,12 +15,11 @@ from ..finding import Finding
 from ..forecast.matching import can_get
 from ..kinds.claims import Devices
 from ..kinds.metadata import Object
-from ..kinds.pods import Container, PodSpec
-from ..managers import source_of
-from ..pod_containers import in_their_lists
-from ..programs import Program, has_discovery
+from ..kinds.pods import Container, PodSpec, in_their_lists
+from ..programs.managers import source_of
+from ..programs.program import Program, has_discovery
+from ..programs.variables import SDL
 from ..snapshot import Snapshot
-from ..variables import SDL
 from .checks import use_again
 from .input_reader import doubt
 from .mount_collisions import mounts_udev

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ..forecast.matching import wants
-from ..programs import Program, programs
+from ..programs.program import Program, programs
 from ..snapshot import Snapshot, as_attribute
 from ..text import readable
 

@@ -19,7 +19,7 @@ from ..forecast.safety import refusal_to_scale
 from ..forecast.shortage import shortage
 from ..kinds.pods import Pod
 from ..names import address_of
-from ..programs import PodClaim, Program
+from ..programs.program import PodClaim, Program
 from ..snapshot import Snapshot
 from .containers import STARTING, describe_command
 

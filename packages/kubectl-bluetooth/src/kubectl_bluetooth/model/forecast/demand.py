@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
+from ..devices.ownership import not_reserved_for_others
 from ..kinds.claims import DeviceRequest, Devices
 from ..kinds.pods import ClaimEntry
-from ..ownership import not_reserved_for_others
-from ..programs import PodClaim, Program, our_claims
+from ..programs.program import PodClaim, Program, our_claims
 from ..snapshot import Controller, Snapshot
 from ..workloads import OWN_CLAIM, Workload
 from . import placement

@@ -24,12 +24,11 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from ..claims.selector_mismatch import reserved
+from ..devices.ownership import kept_by_node
 from ..finding import Finding
 from ..kinds.claims import Devices
-from ..ownership import kept_by_node
-from ..programs import Program, allocated_to, our_claims, programs
+from ..programs.program import Program, allocated_to, our_claims, programs
 from ..snapshot import Controller, Snapshot, once_per_snapshot
-from ..volumes import loses_volumes
 from ..workloads import Workload
 from . import placement
 from .allocation import Allocation, TooManyChoicesError
@@ -37,7 +36,7 @@ from .demand import Demand, taken
 from .gains import Gain, improvements, losses, playable
 from .matching import can_get
 from .quota import Budget, is_queued
-from .safety import refusal_to_scale
+from .safety import loses_volumes, refusal_to_scale
 from .shortage import find_unmatched_request, shortage, too_many_replicas
 
 

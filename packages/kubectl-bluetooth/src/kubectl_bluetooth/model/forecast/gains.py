@@ -6,9 +6,9 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from ..claims.selection import SWITCHED_ON
+from ..devices.participation import Part, Role
 from ..finding import Status
-from ..participation import Part, Role
-from ..programs import Program, allocated_to
+from ..programs.program import Program, allocated_to
 from ..snapshot import Controller, Snapshot
 from .demand import Demand, taken
 from .guests import guests_of, joined, parts_of_free

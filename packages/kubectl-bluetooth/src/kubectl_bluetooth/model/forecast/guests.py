@@ -10,10 +10,10 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 
 from ..claims.selection import Selection
+from ..devices.participation import Part, Role, part_of
 from ..kinds.claims import GUESTS, Devices, Template
 from ..kinds.peripherals import Peripheral
-from ..participation import Part, Role, part_of
-from ..programs import Program, allocated_to, our_claims, program_of
+from ..programs.program import Program, allocated_to, our_claims, program_of
 from ..snapshot import Controller, Snapshot, once_per_snapshot
 from ..workloads import Workload
 from .matching import can_get

@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from ..devices.ownership import UNTIL_LAPSE
 from ..kinds.claims import Devices
-from ..ownership import UNTIL_LAPSE
-from ..programs import Program, allocated_to, programs
+from ..programs.program import Program, allocated_to, programs
 from ..snapshot import Controller, Snapshot
 from .forecast import Forecast, forecast
 from .matching import can_get, wants

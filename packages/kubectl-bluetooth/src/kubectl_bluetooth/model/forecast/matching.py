@@ -5,7 +5,7 @@ from __future__ import annotations
 from ..claims.selector_mismatch import expressions, fits
 from ..kinds.claims import DeviceRequest, Devices, RequestOption
 from ..kinds.taints import Taint
-from ..programs import Program, our_claims
+from ..programs.program import Program, our_claims
 from ..snapshot import Controller, Snapshot, once_per_snapshot
 
 

@@ -12,8 +12,8 @@ from ..finding import Finding
 from ..kinds.nodes import Node, NodeTerm, Requirement
 from ..kinds.pods import Pod, PodSpec
 from ..kinds.taints import Taint
-from ..managers import source_of
-from ..programs import Program, allocated_to, our_claims, programs
+from ..programs.managers import source_of
+from ..programs.program import Program, allocated_to, our_claims, programs
 from ..snapshot import Snapshot, once_per_snapshot
 from ..workloads import Workload
 

@@ -16,7 +16,7 @@ from fractions import Fraction
 from ..finding import Finding
 from ..kinds.claims import Devices
 from ..kinds.pods import Container, Pod, PodSpec
-from ..programs import Program
+from ..programs.program import Program
 from ..snapshot import Snapshot
 from ..workloads import OWN_CLAIM, Workload
 

@@ -1,21 +1,23 @@
 """Decides whether a change to the replicas of a workload is safe, and will really happen.
 
 Every command, every printed `kubectl scale` and the web page ask `refusal_to_scale`, most of them
-through `turn.refusal`. `model.replacement` says whether a restart will happen.
+through `turn.refusal`. `model.programs.replacement` says whether a restart will happen.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Literal, NamedTuple
 
 from ..finding import Finding
 from ..kinds.autoscalers import Autoscaler
 from ..kinds.workloads import WorkloadObject
-from ..managers import owner_of
+from ..programs.managers import owner_of
 from ..snapshot import Snapshot
-from ..volumes import volume_loss
 from ..workloads import Workload
+
+_POLICY = "persistentVolumeClaimRetentionPolicy"
+_RETAIN = f"""--patch='{{"spec":{{"{_POLICY}":{{"whenScaled":"Retain"}}}}}}'"""
 
 
 class Refusal(NamedTuple):
@@ -112,3 +114,26 @@ def _by_autoscaler(workload: Workload, autoscaler: Autoscaler) -> Iterator[Refus
 def _undone(workload: Workload, tool: str, remedy: str, command: str = "") -> Refusal:
     text = f"The replicas of {workload} are set by {tool}, which would undo a change. {remedy}"
     return Refusal("undone", workload, Finding("problem", text, command))
+
+
+def loses_volumes(cluster: Snapshot, workload: Workload) -> bool:
+    """Return whether scaling a workload down would delete PersistentVolumeClaims.
+
+    With `persistentVolumeClaimRetentionPolicy.whenScaled: Delete`, Kubernetes deletes the
+    PersistentVolumeClaims of each pod that a StatefulSet loses by scaling. A restart keeps them.
+    https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#persistentvolumeclaim-retention
+    """
+    item = cluster.workloads.get(workload)
+    return item is not None and item.replicas > 0 and item.deletes_volumes_when_scaled
+
+
+def volume_loss(cluster: Snapshot, scaled_down: Iterable[Workload]) -> Finding | None:
+    """Return a problem and its remedy if one of these workloads must not be scaled down."""
+    for workload in scaled_down:
+        if loses_volumes(cluster, workload):
+            text = (
+                f"Scaling {workload} down would delete its volumes, because it has"
+                f" {_POLICY}.whenScaled: Delete. Set that to Retain in its manifest, or run:"
+            )
+            return Finding("problem", text, f"kubectl patch {workload.arguments} {_RETAIN}")
+    return None

@@ -12,8 +12,8 @@ from ..claims.selector_mismatch import compared_with, expressions, mismatch, res
 from ..finding import Finding
 from ..kinds.claims import Devices, RequestOption
 from ..names import GROUP, address_of
-from ..programs import Program
-from ..replacement import is_rolling
+from ..programs.program import Program
+from ..programs.replacement import is_rolling
 from ..snapshot import Controller, Snapshot
 from ..workloads import Workload
 from .matching import matching, may_be_ours, untolerated

@@ -10,8 +10,8 @@ from dataclasses import dataclass, replace
 
 from ..finding import Finding
 from ..kinds.autoscalers import Autoscaler
-from ..managers import manager_of, options_to_last
-from ..programs import Program, allocated_to, program_of
+from ..programs.managers import manager_of, options_to_last
+from ..programs.program import Program, allocated_to, program_of
 from ..snapshot import Controller, Snapshot
 from ..workloads import Workload
 from .forecast import Forecast, Outcome

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple, Self
 
@@ -11,6 +11,8 @@ from .conditions import Condition
 from .metadata import Metadata, Object, Resource, at
 from .nodes import NodeTerm
 from .taints import Toleration
+
+CONTAINER_FIELDS = ("containers", "initContainers")
 
 
 class Mount(NamedTuple):
@@ -319,3 +321,13 @@ class Event(NamedTuple):
             message=item.get("message", ""),
             time=observed or item.get("lastTimestamp") or item.get("eventTime") or "",
         )
+
+
+def in_their_lists(spec: PodSpec, changes: Iterable[Object]) -> Object:
+    """Sort the patches for some containers into `containers` and `initContainers` of a pod."""
+    sidecars = {container.name for container in spec.init_containers}
+    lists: Object = {}
+    for change in changes:
+        field = "initContainers" if change["name"] in sidecars else "containers"
+        lists.setdefault(field, []).append(change)
+    return lists

@@ -14,10 +14,10 @@ import json
 import re
 import shlex
 
-from .finding import Finding
-from .kinds.metadata import Object
-from .kinds.peripherals import Peripheral
-from .names import GROUP
+from ..finding import Finding
+from ..kinds.metadata import Object
+from ..kinds.peripherals import Peripheral
+from ..names import GROUP
 
 # The name of the field of a Peripheral, and of the attribute in a ResourceSlice.
 RESERVED_FOR = "reservedFor"

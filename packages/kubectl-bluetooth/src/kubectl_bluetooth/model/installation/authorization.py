@@ -7,7 +7,7 @@ RBAC.
 
 from __future__ import annotations
 
-from .kinds.metadata import Object
+from ..kinds.metadata import Object
 
 # Asks whether a service account may read Secrets. The account does not exist, so it has only the
 # rights that every pod has.

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from .finding import Finding
-from .kinds.pods import Pod
-from .kinds.workloads import WorkloadObject
+from ..finding import Finding
+from ..kinds.pods import Pod
+from ..kinds.workloads import WorkloadObject
 
 _NO_PARTITION = """--patch='{"spec":{"updateStrategy":{"rollingUpdate":{"partition":0}}}}'"""
 

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import shlex
 
-from .finding import Finding, Status
-from .kinds.conditions import words_for
-from .kinds.peripherals import Peripheral
+from ..finding import Finding, Status
+from ..kinds.conditions import words_for
+from ..kinds.peripherals import Peripheral
 from .ownership import kept_by_node
 
 

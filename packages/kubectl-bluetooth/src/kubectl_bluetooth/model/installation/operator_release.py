@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 
-from .kinds.pods import Pod
+from ..kinds.pods import Pod
 
 # The major and minor number of the oldest operator that this plugin supports.
 OLDEST_OPERATOR = (0, 7)

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from .kinds.metadata import Object
-from .names import GROUP
+from ..kinds.metadata import Object
+from ..names import GROUP
 
 FINALIZER = f"{GROUP}/radio-present"
 # `migrate` adds this label to the node selector of the Go operator's DaemonSet. No node carries the

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from typing import Literal, NamedTuple
 
-from .kinds.metadata import Resource
-from .kinds.workloads import WorkloadObject
+from ..kinds.metadata import Resource
+from ..kinds.workloads import WorkloadObject
 
 _HELM_RELEASE = "meta.helm.sh/release-name"
 _FLUX_MARK = "kustomize.toolkit.fluxcd.io/"

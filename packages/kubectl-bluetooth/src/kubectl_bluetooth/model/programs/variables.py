@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from .kinds.metadata import Object
-from .kinds.pods import Container
-from .kinds.workloads import WorkloadObject
-from .names import GROUP
+from ..kinds.metadata import Object
+from ..kinds.pods import Container
+from ..kinds.workloads import WorkloadObject
+from ..names import GROUP
 
 
 class Variable(NamedTuple):

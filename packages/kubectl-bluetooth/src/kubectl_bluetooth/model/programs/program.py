@@ -11,14 +11,14 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
+from ..kinds.claims import Claim, Devices, Template
+from ..kinds.metadata import Object
+from ..kinds.pods import ClaimEntry, Container, Pod
+from ..kinds.workloads import WorkloadObject
+from ..names import GROUP
+from ..snapshot import Controller, Snapshot, once_per_snapshot
+from ..workloads import CLAIM_ANNOTATION, CONTAINER_ANNOTATION, LABEL, OWN_CLAIM, Workload
 from . import replacement
-from .kinds.claims import Claim, Devices, Template
-from .kinds.metadata import Object
-from .kinds.pods import ClaimEntry, Container, Pod
-from .kinds.workloads import WorkloadObject
-from .names import GROUP
-from .snapshot import Controller, Snapshot, once_per_snapshot
-from .workloads import CLAIM_ANNOTATION, CONTAINER_ANNOTATION, LABEL, OWN_CLAIM, Workload
 
 DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"
 # An annotation on each template that `use` creates. The template with the highest revision is the

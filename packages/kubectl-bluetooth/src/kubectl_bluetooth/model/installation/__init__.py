@@ -1,0 +1,1 @@
+"""Recognises which operator is installed, and whether the cluster protects its keys."""

@@ -18,7 +18,7 @@ from kubectl_bluetooth.model.claims.template import template
 from kubectl_bluetooth.model.kinds.claims import Claim
 from kubectl_bluetooth.model.kinds.peripherals import Peripheral
 from kubectl_bluetooth.model.names import GROUP, address_of
-from kubectl_bluetooth.model.snapshot import Snapshot
+from kubectl_bluetooth.model.state.cluster import Snapshot
 from kubectl_bluetooth.model.workloads import SCREEN, Workload
 
 from harness.cluster import standin

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from draplugin.kube import RESOURCECLAIMS, Api
 from kubectl_bluetooth.cluster.kubectl import Kubectl
-from kubectl_bluetooth.model.snapshot import Snapshot
+from kubectl_bluetooth.model.state.cluster import Snapshot
 
 from harness.cluster import controlplane
 from harness.cluster.plugin import binaries

@@ -19,7 +19,7 @@ from draplugin import Device, cel
 from draplugin.explain._cluster import read_cluster
 from draplugin.explain._matching import evaluate
 from kubectl_bluetooth.model import selectors
-from kubectl_bluetooth.model.snapshot import Snapshot
+from kubectl_bluetooth.model.state.cluster import Snapshot
 
 DRIVER = "bluetooth.liken.sh"
 OURS = f'device.attributes["{DRIVER}"]'

@@ -15,7 +15,7 @@ from kubectl_bluetooth.model.diagnosis.input_reader import doubt
 from kubectl_bluetooth.model.kinds.claims import Template
 from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
 from kubectl_bluetooth.model.programs.program import Program
-from kubectl_bluetooth.model.snapshot import Snapshot
+from kubectl_bluetooth.model.state.cluster import Snapshot
 from kubectl_bluetooth.problem import UNFINISHED, Problem
 
 from .household import template_with

@@ -9,7 +9,7 @@ from kubectl_bluetooth import __main__
 from kubectl_bluetooth.commands.use import command, hidraw_option
 from kubectl_bluetooth.model.claims.printed_claim import for_device, with_parameters
 from kubectl_bluetooth.model.claims.selection import Selection
-from kubectl_bluetooth.model.snapshot import Snapshot
+from kubectl_bluetooth.model.state.cluster import Snapshot
 from kubectl_bluetooth.problem import USAGE, Problem
 
 from .conftest import RecordedKubectl

@@ -5,7 +5,7 @@ from kubectl_bluetooth.model import selectors
 from kubectl_bluetooth.model.diagnosis.checks import diagnose
 from kubectl_bluetooth.model.kinds.claims import Devices
 from kubectl_bluetooth.model.programs.program import has_discovery, programs
-from kubectl_bluetooth.model.snapshot import Snapshot
+from kubectl_bluetooth.model.state.cluster import Snapshot
 from kubectl_bluetooth.model.workloads import Workload
 
 from .household import DRIVER, NAMES, App, Objects, forecast_of, household, stopped, words

@@ -13,7 +13,7 @@ from kubectl_bluetooth.commands.doctor import devices
 from kubectl_bluetooth.commands.player import set_player
 from kubectl_bluetooth.completion import completions
 from kubectl_bluetooth.model.kinds.peripherals import DISCONNECT, PLAYER
-from kubectl_bluetooth.model.snapshot import Snapshot
+from kubectl_bluetooth.model.state.cluster import Snapshot
 from kubectl_bluetooth.problem import UNFINISHED, Problem
 from kubectl_bluetooth.terminal import operator_timeout
 

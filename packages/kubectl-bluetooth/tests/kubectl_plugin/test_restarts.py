@@ -10,6 +10,7 @@ from kubectl_bluetooth.model.forecast.turn import advice
 from kubectl_bluetooth.model.kinds.autoscalers import Autoscaler
 from kubectl_bluetooth.model.programs.program import program_of
 from kubectl_bluetooth.model.programs.replacement import holdup
+from kubectl_bluetooth.model.state.holders import is_being_released
 
 from .conftest import RecordedKubectl, refused
 from .household import GAME, App, Objects, forecast_of, household
@@ -129,4 +130,4 @@ def test_a_wait_reads_only_its_workloads_and_keeps_the_rest():
     now = refresh.of_workloads(kubectl, before, [GAME])
     assert (program_of(now, GAME).replicas, len(kubectl.calls)) == (0, 3)
     assert [pod.workload.name for pod in now.pods.values()] == ["kodi"]
-    assert not any(map(now.is_being_released, now.controllers))
+    assert not any(is_being_released(now, found) for found in now.controllers)

@@ -22,7 +22,9 @@ from kubectl_bluetooth.model.forecast.turn import (
     to_restart,
 )
 from kubectl_bluetooth.model.names import is_address
-from kubectl_bluetooth.model.snapshot import Snapshot
+from kubectl_bluetooth.model.state import what_if
+from kubectl_bluetooth.model.state.cluster import Snapshot
+from kubectl_bluetooth.model.state.holders import keepers_of
 from kubectl_bluetooth.model.workloads import Workload
 
 from .programs import Program, key_of
@@ -244,7 +246,7 @@ def _can_be_released(program: Program, controller: Controller) -> bool:
     """Return whether the page can stop all other programs that have a controller."""
     objects = program.objects
     device = objects.controller(controller.name)
-    keepers = objects.keepers(device, program.workload) if device is not None else None
+    keepers = keepers_of(objects, device, program.workload) if device is not None else None
     return keepers is not None and all(map(objects.can_stop, keepers - {program.workload}))
 
 
@@ -256,9 +258,11 @@ def _cause_in_the_cluster(program: Program) -> str:
         return forecast(changed, program.known).obstacle is None
 
     shared = [name for name in objects.peripherals if objects.paired(name).belongs_to_node]
-    if would_start(objects.without_sharing(shared)):
+    if would_start(what_if.without_sharing(objects, shared)):
         return "Its keyboard types on the computer itself, so no program gets it."
-    if would_start(objects.with_reservations(objects.peripherals, program.workload.namespace)):
+    if would_start(
+        what_if.with_reservations(objects, objects.peripherals, program.workload.namespace)
+    ):
         return "Its controller is reserved for other programs, and this page may not change that."
     if would_start(replace(objects, nodes={})):
         return "It may not start on the computer that has its controllers."

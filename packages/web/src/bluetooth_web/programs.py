@@ -24,10 +24,12 @@ from kubectl_bluetooth.model.forecast.gains import losses
 from kubectl_bluetooth.model.forecast.guests import guests_of, joined
 from kubectl_bluetooth.model.forecast.matching import wants
 from kubectl_bluetooth.model.kinds.peripherals import Peripheral
+from kubectl_bluetooth.model.kinds.slices import as_attribute
 from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
 from kubectl_bluetooth.model.programs import program as shared
-from kubectl_bluetooth.model.snapshot import Controller as Device
-from kubectl_bluetooth.model.snapshot import Snapshot, as_attribute
+from kubectl_bluetooth.model.state import what_if
+from kubectl_bluetooth.model.state.cluster import Controller as Device
+from kubectl_bluetooth.model.state.cluster import Snapshot
 from kubectl_bluetooth.model.workloads import Workload
 
 from .cluster import Cluster
@@ -123,7 +125,9 @@ class Program:
     def forecast(self, switched_on: str = "") -> Forecast:
         """Forecast the next start, optionally after the user has switched one controller on."""
         if switched_on not in self._forecasts:
-            objects = self.objects.with_connected(switched_on) if switched_on else self.objects
+            objects = (
+                what_if.with_connected(self.objects, switched_on) if switched_on else self.objects
+            )
             self._forecasts[switched_on] = forecast(objects, self.known)
         return self._forecasts[switched_on]
 
@@ -228,7 +232,7 @@ class Program:
             return True
         if not self.could_use(controller) or self.forecast(controller.name).obstacle is not None:
             return False
-        others = self.objects.without_device(controller.name).switched_on
+        others = what_if.switched_on(what_if.without_device(self.objects, controller.name))
         return forecast(others, self.known).obstacle is not None
 
     def needs_name(self, controller: Controller, new_name: str) -> bool:
@@ -264,7 +268,7 @@ class Program:
 
     @cached_property
     def _can_start_again(self) -> bool:
-        return forecast(self.objects.switched_on, self.known).obstacle is None
+        return forecast(what_if.switched_on(self.objects), self.known).obstacle is None
 
     @cached_property
     def _has_working_controller(self) -> bool:

@@ -18,7 +18,7 @@ from ..model.kinds.claims import DeviceClass
 from ..model.kinds.peripherals import PERIPHERALS_WITH_VERSION
 from ..model.kinds.pods import Pod
 from ..model.names import GROUP
-from ..model.snapshot import Snapshot
+from ..model.state.cluster import Snapshot
 from .kubectl import Kubectl, KubectlError, Object
 from .lists import Kind, Lists, is_missing, list_as_stored, list_kinds
 

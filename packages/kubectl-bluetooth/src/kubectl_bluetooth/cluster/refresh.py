@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import TypeVar
 
 from ..model.kinds.peripherals import PERIPHERALS
-from ..model.snapshot import Snapshot
+from ..model.state.cluster import Snapshot
 from ..model.workloads import Workload
 from .kubectl import Kubectl, Object
 from .read_cluster import CLAIMS, OUR_SLICES

@@ -27,7 +27,7 @@ from ..model.kinds.pods import Pod
 from ..model.kinds.workloads import WorkloadObject
 from ..model.programs.managers import options_to_last
 from ..model.programs.program import REPLICAS
-from ..model.snapshot import Snapshot
+from ..model.state.cluster import Snapshot
 from ..model.text import readable
 from ..model.workloads import Workload
 from ..problem import UNFINISHED, Problem

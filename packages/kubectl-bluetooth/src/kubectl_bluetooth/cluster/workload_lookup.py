@@ -9,7 +9,7 @@ from dataclasses import replace
 from ..model.claims import single_claim
 from ..model.claims.selection import Selection
 from ..model.kinds.peripherals import Peripheral
-from ..model.snapshot import MAX_NAME
+from ..model.kinds.slices import MAX_NAME
 from ..problem import USAGE, Problem
 from . import lookup
 from .kubectl import Kubectl, KubectlError, Object

@@ -21,7 +21,7 @@ from ..model.forecast.turn import Reserve, Start, Turn, notes, refusal_of, to_go
 from ..model.kinds.pods import Pod
 from ..model.kinds.workloads import WorkloadObject
 from ..model.programs.program import allocated_to, our_claims, program_of
-from ..model.snapshot import Snapshot
+from ..model.state.cluster import Snapshot
 from ..model.text import readable
 from ..model.workloads import START_TIMEOUT, Workload
 from ..problem import OK, UNFINISHED, USAGE, Problem

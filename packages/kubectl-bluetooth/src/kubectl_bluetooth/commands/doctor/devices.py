@@ -12,7 +12,7 @@ from ...model.diagnosis.mount_collisions import reads_input_of_node
 from ...model.finding import Finding
 from ...model.kinds.peripherals import Peripheral
 from ...model.programs.program import our_claims, programs
-from ...model.snapshot import Snapshot
+from ...model.state.cluster import Snapshot
 from ...model.workloads import Workload
 
 

@@ -11,7 +11,7 @@ from ...model.finding import Finding
 from ...model.kinds.pods import Pod
 from ...model.names import GROUP
 from ...model.programs.program import programs
-from ...model.snapshot import Snapshot
+from ...model.state.cluster import Snapshot
 
 _BUS = "/run/dbus"
 # Many pods mount the bus for systemd or for Avahi. The manual of Home Assistant asks for this mount

@@ -25,7 +25,7 @@ from ...model.diagnosis.mount_collisions import reads_input_of_node
 from ...model.kinds.pods import Pod
 from ...model.kinds.workloads import WorkloadObject
 from ...model.names import GROUP
-from ...model.snapshot import Snapshot
+from ...model.state.cluster import Snapshot
 from ...model.workloads import CLAIM_ANNOTATION, OWN_CLAIM
 from .host_bus import asks_bus
 

@@ -30,7 +30,7 @@ from ...model.programs.program import (
     programs,
 )
 from ...model.programs.replacement import is_rolling
-from ...model.snapshot import Snapshot
+from ...model.state.cluster import Snapshot
 from .devices import without_claim
 
 _EVICTED = "Such a claim has no tolerations, so its pod is deleted when the controller sleeps."

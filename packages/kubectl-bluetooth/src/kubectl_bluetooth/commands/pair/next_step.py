@@ -20,7 +20,8 @@ from ...model.forecast.matching import wants
 from ...model.forecast.turn import Turn, advice, notes, to_restart
 from ...model.kinds.peripherals import Peripheral
 from ...model.programs.program import Program, allocated_to, program_of, programs
-from ...model.snapshot import Controller, Snapshot
+from ...model.state import what_if
+from ...model.state.cluster import Controller, Snapshot
 from ...model.text import readable
 from ...problem import OK, UNFINISHED, Problem
 from ...terminal import Terminal
@@ -149,7 +150,7 @@ def suggest_next_step(
 
 def _with_room_for(cluster: Snapshot, paired: Peripheral) -> list[Forecast]:
     """Forecast the running workloads that a restart would give a new device, once it is on."""
-    cluster = cluster.with_connected(paired.name)
+    cluster = what_if.with_connected(cluster, paired.name)
     running = (
         forecast(cluster, program)
         for program in programs(cluster)
@@ -236,7 +237,7 @@ def _suggest_use(
 
 def _obstacle_to(cluster: Snapshot, program: Program) -> Finding | None:
     """Return why the next pod of a workload could not start even if all controllers were on."""
-    return forecast(cluster.switched_on, program).obstacle
+    return forecast(what_if.switched_on(cluster), program).obstacle
 
 
 def _restart(

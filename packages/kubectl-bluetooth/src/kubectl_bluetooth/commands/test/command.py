@@ -24,7 +24,7 @@ from ...model.forecast.safety import refusal_to_scale
 from ...model.kinds.peripherals import PERIPHERALS, Peripheral
 from ...model.kinds.pods import Pod
 from ...model.names import GROUP
-from ...model.snapshot import Snapshot
+from ...model.state.cluster import Snapshot
 from ...model.text import readable
 from ...problem import OK, UNFINISHED, Problem
 from ...terminal import Terminal

@@ -19,7 +19,8 @@ from ...model.forecast.turn import advice, to_restart, to_stop_rivals
 from ...model.kinds.peripherals import Peripheral
 from ...model.kinds.pods import Pod
 from ...model.programs.program import Program, allocated_to, our_claims, programs
-from ...model.snapshot import Snapshot
+from ...model.state import what_if
+from ...model.state.cluster import Snapshot
 from ...model.text import readable
 from ...model.workloads import Workload
 from ...problem import Problem
@@ -43,7 +44,7 @@ class Restarts:
         self._kubectl = kubectl
         self._terminal = terminal
         self._now = now
-        self._after = now.without_device(device.name)
+        self._after = what_if.without_device(now, device.name)
         self._device = device
         # The workloads that the user has agreed to restart.
         self.agreed: Sequence[Forecast] = ()
@@ -131,8 +132,8 @@ class Restarts:
         """Return whether a workload can start only with the device, even if it is stopped now."""
         if not any(our_claims(self._now, program.model_pod)):
             return False
-        before = forecast(self._now.switched_on, program)
-        after = forecast(self._after.switched_on, program)
+        before = forecast(what_if.switched_on(self._now), program)
+        after = forecast(what_if.switched_on(self._after), program)
         could_start = before.best.replicas or before.has
         return bool(could_start) and after.obstacle is not None
 

@@ -15,7 +15,7 @@ from ...model.kinds.claims import Template
 from ...model.kinds.workloads import WorkloadObject
 from ...model.programs.managers import options_to_last
 from ...model.programs.program import Program
-from ...model.snapshot import Snapshot
+from ...model.state.cluster import Snapshot
 from ...model.workloads import CLAIM_ANNOTATION, CONTAINER_ANNOTATION
 from ...terminal.steps import Step
 from . import workload_patch

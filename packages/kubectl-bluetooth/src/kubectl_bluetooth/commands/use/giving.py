@@ -13,7 +13,8 @@ from ...model.forecast.guests import LostGuest, lost_guests
 from ...model.forecast.turn import Move, stopped_by
 from ...model.kinds.pods import Pod
 from ...model.programs.program import Program
-from ...model.snapshot import Snapshot
+from ...model.state import what_if
+from ...model.state.cluster import Snapshot
 from ...problem import OK, UNFINISHED, Problem
 from ...terminal import Terminal, steps
 from . import (
@@ -51,7 +52,7 @@ def give(
     """
     item = goal.item
     workload = program.workload
-    now = now.without_sharing([known.name for known in goal.of_node])
+    now = what_if.without_sharing(now, [known.name for known in goal.of_node])
     removed = mount_removal.removable(
         item, goal.collisions, force=options.force, is_requested=options.remove_mounts
     )
@@ -61,9 +62,9 @@ def give(
     found = preflight.forecast_with(now, program, goal.template)
     node, about_nodes = _choose_node(terminal, now, found, options) if restarts else ("", ())
     change = workload_patch.merged(change, node_choice.keeping(now, node))
-    place = now.on_node(node) if node else now
+    place = what_if.on_node(now, node) if node else now
     screens = screen_choice.choose(kubectl, terminal, place, found, options)
-    found = preflight.forecast_with(place.with_screens(screens), program, goal.template)
+    found = preflight.forecast_with(what_if.with_screens(place, screens), program, goal.template)
     phrases = (
         f"remove {' and '.join(paths)} from its mounts" if paths else "",
         *environment.phrases(item, goal.variables),

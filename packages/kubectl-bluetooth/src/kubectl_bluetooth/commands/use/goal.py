@@ -19,7 +19,7 @@ from ...model.names import GROUP
 from ...model.programs.managers import is_of_helm
 from ...model.programs.program import REVISION, Program, revision_of
 from ...model.programs.variables import PROTON, SDL
-from ...model.snapshot import Snapshot
+from ...model.state.cluster import Snapshot
 from ...model.workloads import CONTAINER_ANNOTATION, OWN_CLAIM
 from . import environment, fixed_paths, hidraw_option, preflight, workload_patch
 from .options import Options

@@ -9,7 +9,7 @@ from ...model.claims.selection import Selection
 from ...model.forecast.matching import can_get
 from ...model.kinds.claims import DeviceClass, Template
 from ...model.names import GROUP
-from ...model.snapshot import Snapshot
+from ...model.state.cluster import Snapshot
 from ...problem import USAGE, Problem
 
 _CONTRADICTIONS = {

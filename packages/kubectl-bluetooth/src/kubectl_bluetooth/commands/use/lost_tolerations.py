@@ -10,7 +10,7 @@ from ...cluster.taints import has_taints
 from ...model.claims import tolerations
 from ...model.kinds.claims import Template
 from ...model.programs.program import Program
-from ...model.snapshot import Snapshot
+from ...model.state.cluster import Snapshot
 from ...terminal.steps import Step
 
 

@@ -19,7 +19,7 @@ from ...model.kinds.pods import Container, Mount, Volume, in_their_lists
 from ...model.kinds.workloads import WorkloadObject
 from ...model.names import GROUP
 from ...model.programs.managers import source_of
-from ...model.snapshot import Controller
+from ...model.state.cluster import Controller
 from ...model.text import readable
 from ...problem import UNFINISHED, Problem
 

@@ -11,7 +11,7 @@ from ...model.forecast.forecast import Forecast
 from ...model.forecast.placement import HOSTNAME, command_to_keep, hostname_of
 from ...model.kinds.workloads import WorkloadObject
 from ...model.names import GROUP
-from ...model.snapshot import Snapshot
+from ...model.state.cluster import Snapshot
 from ...terminal import Terminal
 
 KEPT_ON = f"{GROUP}/kept-on-node"

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from ...model.claims.selection import SWITCHED_ON
 from ...model.forecast.matching import can_get
 from ...model.kinds.claims import Template
-from ...model.snapshot import Snapshot
+from ...model.state.cluster import Snapshot
 
 
 def notes(now: Snapshot, template: Template) -> Iterator[str]:

@@ -26,7 +26,7 @@ from ...model.forecast.turn import (
 from ...model.kinds.claims import DeviceClass, Template
 from ...model.programs.program import Program, allocated_to, program_of
 from ...model.programs.replacement import holdup
-from ...model.snapshot import Snapshot
+from ...model.state.cluster import Snapshot
 from ...model.text import readable
 from ...model.workloads import Workload
 from ...problem import UNFINISHED, Problem

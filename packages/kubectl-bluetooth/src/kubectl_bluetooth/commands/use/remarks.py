@@ -15,7 +15,7 @@ from ...model.installation.operator_release import too_old
 from ...model.programs.managers import manager_of
 from ...model.programs.program import Program, our_claims
 from ...model.programs.variables import SDL
-from ...model.snapshot import Controller, Snapshot
+from ...model.state.cluster import Controller, Snapshot
 from ...model.workloads import OWN_CLAIM
 from . import environment, fixed_paths, guest_option, hidraw_option, mount_removal, player_order
 from .goal import Goal

@@ -12,7 +12,7 @@ from ...model.forecast.forecast import Forecast
 from ...model.forecast.turn import Reserve
 from ...model.kinds.claims import Devices
 from ...model.programs.program import Program
-from ...model.snapshot import Controller, Snapshot
+from ...model.state.cluster import Controller, Snapshot
 from ...model.text import readable
 from ...terminal import Terminal
 from ...terminal.steps import Step

@@ -12,7 +12,8 @@ from ...model.forecast.forecast import Forecast
 from ...model.forecast.placement import neighbours, nodes_of, possible_nodes
 from ...model.programs.managers import options_to_last
 from ...model.programs.program import Program, is_for_media_bus, our_claims, programs
-from ...model.snapshot import Snapshot
+from ...model.state import what_if
+from ...model.state.cluster import Snapshot
 from ...model.workloads import SCREEN, Workload
 from ...problem import OK, USAGE, Problem
 from ...terminal import Terminal, steps
@@ -85,7 +86,7 @@ def change_only_screen(
         terminal.say(steps.DRY_RUN)
         return OK
     steps.run(plan)
-    after = now.with_screens({workload: screen})
+    after = what_if.with_screens(now, {workload: screen})
     others = {
         other for node in nodes_of(now, program) for other in neighbours(after, workload, node)
     }

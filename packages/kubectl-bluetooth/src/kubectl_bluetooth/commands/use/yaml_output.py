@@ -14,7 +14,7 @@ from ...model.kinds.workloads import WorkloadObject
 from ...model.programs.managers import source_of
 from ...model.programs.program import Program
 from ...model.programs.variables import SDL
-from ...model.snapshot import Snapshot
+from ...model.state.cluster import Snapshot
 from ...model.text import readable
 from ...model.workloads import SCREEN
 from ...terminal import Terminal

@@ -12,7 +12,7 @@ from dataclasses import replace
 from ..kinds.peripherals import Peripheral
 from ..names import address_of
 from ..programs.program import Program, allocated_to
-from ..snapshot import Snapshot
+from ..state.cluster import Snapshot
 from .selection import Selection
 from .selector_mismatch import REMOTE, fits
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from ..kinds.claims import Devices
 from ..programs.program import Program, our_claims
-from ..snapshot import Snapshot
+from ..state.cluster import Snapshot
 from ..workloads import OWN_CLAIM
 
 

@@ -27,7 +27,8 @@ from ..kinds.pods import ClaimEntry, Pod
 from ..kinds.workloads import WorkloadObject
 from ..programs.managers import manager_of, source_of
 from ..programs.program import PodClaim, Program, allocated_to, is_for_media_bus, our_claims
-from ..snapshot import Controller, Snapshot
+from ..state import what_if
+from ..state.cluster import Controller, Snapshot
 from ..text import readable
 from ..workloads import CONTAINER_ANNOTATION, OWN_CLAIM, Workload
 from . import mount_collisions, waiting
@@ -442,11 +443,15 @@ def _next_start(cluster: Snapshot, program: Program) -> Iterator[Finding]:
                 text = f"Its next pod will not start, because {name} was deleted. Create it again."
                 yield Finding("problem", text, use_again(program) or program.workload.use)
     for _, claim in _claims(cluster, pods):
-        if finding := find_unmatched_request(cluster.all_connected, namespace, claim.devices, held):
+        if finding := find_unmatched_request(
+            what_if.all_connected(cluster), namespace, claim.devices, held
+        ):
             status: Status = "problem" if held else "warning"
             yield Finding(status, f"Its next pod will not start. {finding.text}", finding.command)
         yield from _moved(program, claim)
-    if any(_claims(cluster, pods)) and (found := forecast(cluster.switched_on, program).obstacle):
+    if any(_claims(cluster, pods)) and (
+        found := forecast(what_if.switched_on(cluster), program).obstacle
+    ):
         yield Finding("warning", f"Its next pod will not start. {found.text}", found.command)
     for controller in held:
         wanted = [claim.devices for _, claim in _claims(cluster, pods)]

@@ -17,7 +17,7 @@ from ..kinds.claims import Devices
 from ..kinds.metadata import Object
 from ..kinds.pods import Container, Mount, PodSpec, Volume, in_their_lists
 from ..programs.program import has_discovery
-from ..snapshot import Snapshot
+from ..state.cluster import Snapshot
 
 LOSS = (
     "Without the node's /dev/input, the program loses USB keyboards, wired gamepads and infrared"

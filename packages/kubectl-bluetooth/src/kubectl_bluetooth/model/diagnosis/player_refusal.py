@@ -16,7 +16,7 @@ from ..finding import Finding
 from ..kinds.claims import Claim
 from ..kinds.peripherals import Peripheral
 from ..programs.program import allocated_to, programs
-from ..snapshot import Snapshot
+from ..state.cluster import Snapshot
 
 _DOCTOR = "kubectl bluetooth doctor"
 

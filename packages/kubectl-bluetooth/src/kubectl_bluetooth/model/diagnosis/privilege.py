@@ -19,7 +19,7 @@ from ..kinds.pods import Container, PodSpec, in_their_lists
 from ..programs.managers import source_of
 from ..programs.program import Program, has_discovery
 from ..programs.variables import SDL
-from ..snapshot import Snapshot
+from ..state.cluster import Snapshot
 from .checks import use_again
 from .input_reader import doubt
 from .mount_collisions import mounts_udev

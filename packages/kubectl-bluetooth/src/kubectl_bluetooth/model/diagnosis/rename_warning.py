@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from ..forecast.matching import wants
+from ..kinds.slices import as_attribute
 from ..programs.program import Program, programs
-from ..snapshot import Snapshot, as_attribute
+from ..state import what_if
+from ..state.cluster import Snapshot
 from ..text import readable
 
 
@@ -14,7 +16,7 @@ def broken_by_rename(cluster: Snapshot, device: str, name: str) -> list[Program]
     `device` is the name of the Peripheral. `name` is its new alias or, if the alias is removed, the
     name that the device reports.
     """
-    renamed = cluster.with_attribute("name", as_attribute(readable(name)), device)
+    renamed = what_if.with_attribute(cluster, "name", as_attribute(readable(name)), device)
     before = cluster.controller(device)
     after = renamed.controller(device)
     if before is None or after is None:

@@ -20,7 +20,8 @@ from ..forecast.shortage import shortage
 from ..kinds.pods import Pod
 from ..names import address_of
 from ..programs.program import PodClaim, Program
-from ..snapshot import Snapshot
+from ..state import what_if
+from ..state.cluster import Snapshot
 from .containers import STARTING, describe_command
 
 PATIENCE = 60.0  # seconds
@@ -56,7 +57,7 @@ def without_controllers(
     """
     needed = program.replicas_when_started
     now = forecast(cluster, program).alone.replicas
-    if now < needed <= forecast(cluster.switched_on, program).alone.replicas:
+    if now < needed <= forecast(what_if.switched_on(cluster), program).alone.replicas:
         wanted = (found for found in cluster.controllers if can_get(cluster, claim.devices, found))
         fault = next(filter(None, map(cluster.link_fault_of, wanted)), None)
         cause = fault or replace(cause, status="warning")

@@ -16,7 +16,7 @@ from ..claims.selector_mismatch import expressions
 from ..kinds.claims import Devices, RequestOption
 from ..names import GROUP
 from ..selectors import Verdict, verdict
-from ..snapshot import Controller, Snapshot, once_per_snapshot
+from ..state.cluster import Controller, Snapshot, once_per_snapshot
 from .matching import matching, may_be_ours, untolerated
 
 # A tenant can write a claim for which the search would take hours.

@@ -9,7 +9,7 @@ from ..devices.ownership import not_reserved_for_others
 from ..kinds.claims import DeviceRequest, Devices
 from ..kinds.pods import ClaimEntry
 from ..programs.program import PodClaim, Program, our_claims
-from ..snapshot import Controller, Snapshot
+from ..state.cluster import Controller, Snapshot
 from ..workloads import OWN_CLAIM, Workload
 from . import placement
 from .allocation import Allocation, Option, Request, allocate, parse, unmodelled

@@ -28,7 +28,8 @@ from ..devices.ownership import kept_by_node
 from ..finding import Finding
 from ..kinds.claims import Devices
 from ..programs.program import Program, allocated_to, our_claims, programs
-from ..snapshot import Controller, Snapshot, once_per_snapshot
+from ..state.cluster import Controller, Snapshot, once_per_snapshot
+from ..state.holders import has_waiting_claim, keepers_of
 from ..workloads import Workload
 from . import placement
 from .allocation import Allocation, TooManyChoicesError
@@ -441,7 +442,7 @@ class _Search:
         own = self._program.workload
         if not controller.claim or controller.claim in self._demand.standing_claims:
             return set()
-        users = cluster.keepers(controller, own)
+        users = keepers_of(cluster, controller, own)
         if controller.is_kept_from(own.namespace) and users not in (set(), {own}):
             return None  # stopping its users would not help
         if users is None or not all(map(cluster.can_stop, users - {own})):
@@ -503,7 +504,7 @@ def _is_waiting(cluster: Snapshot, program: Program) -> bool:
     claims = [claim for pod in program.pods for claim in our_claims(cluster, pod)]
     if claims:
         return not all(claim.is_allocated for claim in claims)
-    if cluster.has_waiting_claim(program.workload):
+    if has_waiting_claim(cluster, program.workload):
         return True
     # Its pod may not exist yet, as in the middle of an update.
     has_claim = any(our_claims(cluster, program.model_pod))

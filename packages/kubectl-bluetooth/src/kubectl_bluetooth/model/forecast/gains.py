@@ -9,7 +9,7 @@ from ..claims.selection import SWITCHED_ON
 from ..devices.participation import Part, Role
 from ..finding import Status
 from ..programs.program import Program, allocated_to
-from ..snapshot import Controller, Snapshot
+from ..state.cluster import Controller, Snapshot
 from .demand import Demand, taken
 from .guests import guests_of, joined, parts_of_free
 

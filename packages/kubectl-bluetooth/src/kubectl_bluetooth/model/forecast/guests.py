@@ -14,7 +14,7 @@ from ..devices.participation import Part, Role, part_of
 from ..kinds.claims import GUESTS, Devices, Template
 from ..kinds.peripherals import Peripheral
 from ..programs.program import Program, allocated_to, our_claims, program_of
-from ..snapshot import Controller, Snapshot, once_per_snapshot
+from ..state.cluster import Controller, Snapshot, once_per_snapshot
 from ..workloads import Workload
 from .matching import can_get
 

@@ -12,7 +12,8 @@ from collections.abc import Iterator, Sequence
 from ..devices.ownership import UNTIL_LAPSE
 from ..kinds.claims import Devices
 from ..programs.program import Program, allocated_to, programs
-from ..snapshot import Controller, Snapshot
+from ..state import what_if
+from ..state.cluster import Controller, Snapshot
 from .forecast import Forecast, forecast
 from .matching import can_get, wants
 from .turn import Reserve
@@ -34,11 +35,11 @@ def forecast_with_handover(
     ]
     if present.obstacle is None or not foreign:
         return present
-    with_all = forecast(cluster.with_reservations(foreign, namespace), program, instead)
+    with_all = forecast(what_if.with_reservations(cluster, foreign, namespace), program, instead)
     needed = [found.name for found in with_all.best.controllers if found.name in foreign]
     if not needed:
         return with_all
-    return forecast(cluster.with_reservations(needed, namespace), program, instead)
+    return forecast(what_if.with_reservations(cluster, needed, namespace), program, instead)
 
 
 def handovers(

@@ -6,7 +6,7 @@ from ..claims.selector_mismatch import expressions, fits
 from ..kinds.claims import DeviceRequest, Devices, RequestOption
 from ..kinds.taints import Taint
 from ..programs.program import Program, our_claims
-from ..snapshot import Controller, Snapshot, once_per_snapshot
+from ..state.cluster import Controller, Snapshot, once_per_snapshot
 
 
 @once_per_snapshot

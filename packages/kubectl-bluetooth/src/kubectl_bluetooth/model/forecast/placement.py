@@ -14,7 +14,7 @@ from ..kinds.pods import Pod, PodSpec
 from ..kinds.taints import Taint
 from ..programs.managers import source_of
 from ..programs.program import Program, allocated_to, our_claims, programs
-from ..snapshot import Snapshot, once_per_snapshot
+from ..state.cluster import Snapshot, once_per_snapshot
 from ..workloads import Workload
 
 HOSTNAME = "kubernetes.io/hostname"

@@ -17,7 +17,7 @@ from ..finding import Finding
 from ..kinds.claims import Devices
 from ..kinds.pods import Container, Pod, PodSpec
 from ..programs.program import Program
-from ..snapshot import Snapshot
+from ..state.cluster import Snapshot
 from ..workloads import OWN_CLAIM, Workload
 
 # Amounts by the name of a resource in a quota, such as "requests.cpu".

@@ -13,7 +13,7 @@ from ..finding import Finding
 from ..kinds.autoscalers import Autoscaler
 from ..kinds.workloads import WorkloadObject
 from ..programs.managers import owner_of
-from ..snapshot import Snapshot
+from ..state.cluster import Snapshot
 from ..workloads import Workload
 
 _POLICY = "persistentVolumeClaimRetentionPolicy"

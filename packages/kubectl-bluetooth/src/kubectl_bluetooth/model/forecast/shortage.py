@@ -14,7 +14,7 @@ from ..kinds.claims import Devices, RequestOption
 from ..names import GROUP, address_of
 from ..programs.program import Program
 from ..programs.replacement import is_rolling
-from ..snapshot import Controller, Snapshot
+from ..state.cluster import Controller, Snapshot
 from ..workloads import Workload
 from .matching import matching, may_be_ours, untolerated
 from .safety import refusal_to_scale

@@ -12,7 +12,8 @@ from ..finding import Finding
 from ..kinds.autoscalers import Autoscaler
 from ..programs.managers import manager_of, options_to_last
 from ..programs.program import Program, allocated_to, program_of
-from ..snapshot import Controller, Snapshot
+from ..state.cluster import Controller, Snapshot
+from ..state.holders import claims_of_pods, is_being_released, keepers_of
 from ..workloads import Workload
 from .forecast import Forecast, Outcome
 from .guests import LostGuest, lost_guests, template_with_guests
@@ -228,7 +229,7 @@ def _left_out(cluster: Snapshot, found: Forecast, turn: Turn) -> Iterator[LeftOu
             continue
         if controller.is_on and all(controller.node != mine.node for mine in own):
             continue
-        keepers = cluster.keepers(controller, turn.workload)
+        keepers = keepers_of(cluster, controller, turn.workload)
         holders = sorted((keepers or set()) - {turn.workload, *stopped_by(turn.moves)})
         if (holders or keepers is None) and wants(cluster, found.program, controller):
             yield LeftOut(controller, holders)
@@ -331,11 +332,11 @@ def still_busy(cluster: Snapshot, wait: Wait) -> Iterator[str]:
         if pod.workload in wait.stopped and not pod.has_ended:
             yield f"The pod {key} has not ended"
     for controller in cluster.controllers:
-        if controller.name in wait.devices and cluster.is_being_released(controller):
+        if controller.name in wait.devices and is_being_released(cluster, controller):
             yield f"{controller} is not free"
     # The page cannot read pods. It knows them as the owners and the users of claims.
     for workload in wait.stopped if cluster.is_partial else ():
-        if cluster.claims_of_pods(workload):
+        if claims_of_pods(cluster, workload):
             yield f"A pod of {workload} has not ended"
 
 

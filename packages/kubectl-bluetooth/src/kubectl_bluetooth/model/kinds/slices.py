@@ -11,6 +11,9 @@ from .claims import DeviceClass, selectors_of
 from .metadata import Metadata, Object, at
 from .taints import Taint
 
+# The longest value of a device attribute in a ResourceSlice, in bytes.
+MAX_NAME = 64
+
 
 def _value(typed: Object) -> object:
     """Return the value of an attribute such as {"bool": true}. A list becomes a hashable tuple."""
@@ -93,3 +96,8 @@ class TaintRule(NamedTuple):
         if self.device_class not in classes:
             return Verdict.EXCLUDES
         return verdict((*classes[self.device_class].selectors, *self.selectors), device.attributes)
+
+
+def as_attribute(name: str) -> str:
+    """Cut a device name to the size of a ResourceSlice attribute, as the operator does."""
+    return name.encode()[:MAX_NAME].decode(errors="ignore")

@@ -16,7 +16,8 @@ from ..kinds.metadata import Object
 from ..kinds.pods import ClaimEntry, Container, Pod
 from ..kinds.workloads import WorkloadObject
 from ..names import GROUP
-from ..snapshot import Controller, Snapshot, once_per_snapshot
+from ..state.cluster import Controller, Snapshot, once_per_snapshot
+from ..state.holders import pod_names
 from ..workloads import CLAIM_ANNOTATION, CONTAINER_ANNOTATION, LABEL, OWN_CLAIM, Workload
 from . import replacement
 
@@ -248,7 +249,7 @@ def allocated_to(cluster: Snapshot, program: Program) -> list[Controller]:
         return [
             controller
             for controller in cluster.controllers
-            if any(map(program.workload.has_pod, cluster.pod_names(controller)))
+            if any(map(program.workload.has_pod, pod_names(cluster, controller)))
         ]
     claims = (claim for pod in program.pods for claim in our_claims(cluster, pod))
     return list(

@@ -13,26 +13,23 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property, wraps
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
-from .devices.ownership import RESERVED_FOR
-from .devices.verdict import fault, verdict
-from .finding import Finding
-from .kinds.claims import Claim, DeviceClass, Devices, Template
-from .kinds.metadata import Object, Resource
-from .kinds.nodes import Node
-from .kinds.peripherals import Peripheral
-from .kinds.pods import Event, Pod
-from .kinds.quotas import Quota
-from .kinds.slices import Device, Slice, TaintRule
-from .kinds.storage import PersistentVolume, VolumeClaim
-from .kinds.taints import Taint
-from .kinds.workloads import WorkloadObject
-from .names import GROUP, address_of
-from .selectors import Verdict
-from .workloads import SCREEN, Workload
+from ..devices.ownership import RESERVED_FOR
+from ..devices.verdict import fault, verdict
+from ..finding import Finding
+from ..kinds.claims import Claim, DeviceClass, Devices, Template
+from ..kinds.metadata import Object, Resource
+from ..kinds.nodes import Node
+from ..kinds.peripherals import Peripheral
+from ..kinds.pods import Event, Pod
+from ..kinds.quotas import Quota
+from ..kinds.slices import Device, Slice, TaintRule
+from ..kinds.storage import PersistentVolume, VolumeClaim
+from ..kinds.taints import Taint
+from ..kinds.workloads import WorkloadObject
+from ..names import GROUP, address_of
+from ..selectors import Verdict
+from ..workloads import SCREEN, Workload
 
-# The longest value of a device attribute in a ResourceSlice, in bytes.
-MAX_NAME = 64
-_NO_INPUT_NODE = f"{GROUP}/no-input-node"
 _WORKLOAD_KINDS = ("Deployment", "StatefulSet", "DaemonSet")
 _Kind = TypeVar("_Kind", bound=Resource)
 _Arguments = ParamSpec("_Arguments")
@@ -229,27 +226,6 @@ class Snapshot:
         # While a radio moves, two slices can list a device. The first slice then counts.
         return {controller.name: controller for controller in reversed(self.controllers)}
 
-    @cached_property
-    def switched_on(self) -> Snapshot:
-        """A copy of these cluster objects as they would be if the user switched all controllers on.
-
-        Unlike `all_connected`, the copy also lacks the taints of a controller that is off.
-        """
-
-        def without_taints(device: Device) -> Device:
-            taints = tuple(taint for taint in device.taints if not _is_for_sleep(taint))
-            return device._replace(taints=taints)
-
-        return self.all_connected._with_devices(without_taints)
-
-    @cached_property
-    def all_connected(self) -> Snapshot:
-        """A copy of these cluster objects in which every Bluetooth device is marked as connected.
-
-        The copy shows whether a claim would match if the user switched the controllers on.
-        """
-        return self.with_attribute("connected", True)
-
     def controller(self, name: str) -> Controller | None:
         """Return the controller whose Peripheral has this name, or None if no slice lists it."""
         return self._controllers_by_name.get(name)
@@ -289,88 +265,10 @@ class Snapshot:
         # The API server lists the events of a pod in the order of their creation.
         return sorted(own, key=lambda event: event.time)[::-1]
 
-    def with_attribute(self, name: str, value: object, device: str = "") -> Snapshot:
-        """Return a copy of this cluster in which a device's attribute `name` is set to `value`.
-
-        If `device` is empty, the attribute is set on every device.
-        """
-
-        def changed(found: Device) -> Device:
-            if device not in ("", found.name):
-                return found
-            return found._replace(attributes={**found.attributes, name: value})
-
-        return self._with_devices(changed)
-
-    def with_connected(self, name: str) -> Snapshot:
-        """Return a copy of this cluster as it would be if the user switched one controller on.
-
-        The operator then lists the controller before those that are off.
-        """
-        changed = self.with_attribute("connected", True, name)
-        first = {found.name for found in changed.controllers if found.is_on}
-
-        def rank(device: Device) -> tuple[bool, bool]:
-            return self.paired(device.name).is_shared, device.name not in first
-
-        return changed._with_lists(lambda devices: sorted(devices, key=rank))
-
-    def with_reservations(self, names: Collection[str], namespace: str) -> Snapshot:
-        """Return a copy of this cluster whose slices reserve these devices for a namespace."""
-
-        def reserved(device: Device) -> Device:
-            if device.name not in names:
-                return device
-            return device._replace(attributes={**device.attributes, RESERVED_FOR: namespace})
-
-        return self._with_devices(reserved)
-
-    def without_sharing(self, names: Collection[str]) -> Snapshot:
-        """Return a copy of this cluster in which these keyboards of the node belong to pods."""
-
-        def for_pods(device: Device) -> Device:
-            known = self.paired(device.name)
-            if known.name not in names or known.is_blocked or known.is_deleted:
-                return device
-            taints = tuple(taint for taint in device.taints if taint.key != _NO_INPUT_NODE)
-            return Device(device.name, as_available(device.attributes, known), taints)
-
-        peripherals = {
-            name: replace(known, is_shared=False) if name in names else known
-            for name, known in self.peripherals.items()
-        }
-        return replace(self._with_devices(for_pods), peripherals=peripherals)
-
-    def without_device(self, name: str) -> Snapshot:
-        """Return a copy of this cluster whose ResourceSlices do not list a device."""
-        return self._with_lists(lambda devices: (found for found in devices if found.name != name))
-
-    def on_node(self, node: str) -> Snapshot:
-        """Return a copy of this cluster that has only the controllers of one node."""
-        return replace(self, slices=[listed for listed in self.slices if listed.node == node])
-
     def with_workload(self, item: Object) -> Snapshot:
         """Return a copy of this cluster with a workload, which the user may get but not list."""
         parsed = WorkloadObject.parse(item)
         return replace(self, workloads={parsed.workload: parsed, **self.workloads})
-
-    def with_screens(self, screens: Mapping[Workload, str]) -> Snapshot:
-        """Return a copy of this cluster in which some workloads are on these screens."""
-        workloads = dict(self.workloads)
-        for workload, screen in screens.items():
-            item = workloads[workload]
-            metadata = item.metadata._replace(labels={**item.labels, SCREEN: screen})
-            workloads[workload] = replace(item, metadata=metadata)
-        return replace(self, workloads=workloads)
-
-    def _with_devices(self, changed: Callable[[Device], Device]) -> Snapshot:
-        """Return a copy of this cluster in which a function has changed each device."""
-        return self._with_lists(lambda devices: map(changed, devices))
-
-    def _with_lists(self, changed: Callable[[Sequence[Device]], Iterable[Device]]) -> Snapshot:
-        """Return a copy of this cluster in which a function has changed each slice's devices."""
-        slices = [listed._replace(devices=tuple(changed(listed.devices))) for listed in self.slices]
-        return replace(self, slices=slices)
 
     def our_names(self, known: Mapping[str, Claim | Template], namespace: str) -> list[str]:
         """Return the names of a namespace's claims or templates that request this driver's devices.
@@ -385,7 +283,7 @@ class Snapshot:
 
     def users(self, claim: str) -> list[Pod]:
         """Return the known pods for which a claim, given as namespace/name, is reserved."""
-        return [self.pods[key] for key in self._reserved_for(claim) if key in self.pods]
+        return [self.pods[key] for key in self.user_names(claim) if key in self.pods]
 
     def can_stop(self, workload: Workload) -> bool:
         """Return whether a workload is a known Deployment or StatefulSet that may be scaled."""
@@ -396,72 +294,12 @@ class Snapshot:
         item = self.workloads.get(workload)
         return item.labels.get(SCREEN, "") if item is not None else ""
 
-    def keepers(self, controller: Controller, own: Workload) -> set[Workload] | None:
-        """Return the workloads that keep a claimed controller, or None if they are not known.
-
-        A workload keeps the controller if its pod goes on running, or is about to be replaced.
-        `own` is a workload to recognise even if its object cannot be read.
-        """
-        if controller.claim in self.claims and not self.is_partial:
-            return set(self._keepers_of_claim(controller.claim))
-        names = self.pod_names(controller)
-        users = {user for name in names for user in self._workloads_of_pod(name)}
-        if any(map(own.has_pod, names)):
-            users.add(own)
-        if not users:
-            return None
-        return {user for user in users if user == own or self._has_replicas(user)}
-
-    @once_per_snapshot
-    def _keepers_of_claim(self, claim: str) -> list[Workload]:
-        pods = self.users(claim)
-        return [pod.workload for pod in pods if pod.is_live or self._has_replicas(pod.workload)]
-
-    @once_per_snapshot
-    def _workloads_of_pod(self, pod: str) -> list[Workload]:
-        """Return the workloads that can have a pod with this namespace/name."""
-        return [workload for workload in self.workloads if workload.has_pod(pod)]
-
-    def is_being_released(self, controller: Controller) -> bool:
-        """Return whether a controller is still allocated, although all its pods are ending."""
-        if controller.claim not in self.claims:
-            return False
-        if self.is_partial:
-            names = self.pod_names(controller)
-            users = [user for name in names for user in self._workloads_of_pod(name)]
-            return bool(users) and not any(map(self._has_replicas, users))
-        reserved = self.claims[controller.claim].reserved_for
-        is_for_pods = bool(reserved) and all(user.is_pod for user in reserved)
-        return is_for_pods and not any(pod.is_live for pod in self.users(controller.claim))
-
-    @once_per_snapshot
-    def claims_of_pods(self, workload: Workload) -> list[Claim]:
-        """Return the claims that the pods of a workload own or use, judging by the pods' names."""
-        found = []
-        for claim in self.claims.values():
-            owners = (f"{claim.namespace}/{owner.name}" for owner in claim.metadata.owners)
-            if any(map(workload.has_pod, (*self._reserved_for(claim.key), *owners))):
-                found.append(claim)
-        return found
-
-    def has_waiting_claim(self, workload: Workload) -> bool:
-        """Return whether the web page can see a claim of a workload that waits for controllers."""
-        claims = self.claims_of_pods(workload) if self.is_partial else []
-        return any(not claim.is_allocated and self.is_ours(claim.devices) for claim in claims)
-
-    def _has_replicas(self, workload: Workload) -> bool:
-        return workload in self.workloads and self.workloads[workload].replicas > 0
-
-    def _reserved_for(self, key: str) -> list[str]:
+    def user_names(self, key: str) -> list[str]:
         """Return the users of a claim. The claim and its users are given as namespace/name."""
         claim = self.claims.get(key)
         if claim is None:
             return []
         return [f"{claim.namespace}/{user.name}" for user in claim.reserved_for]
-
-    def pod_names(self, controller: Controller) -> list[str]:
-        """Return the pods of a controller as namespace/name, without reading any pod."""
-        return self._reserved_for(controller.claim) or list(self.paired(controller.name).pods)
 
     def classes_of(self, devices: Devices) -> list[DeviceClass]:
         """Return the DeviceClasses that a claim names, as far as they exist."""
@@ -482,28 +320,3 @@ class Snapshot:
             texts += device_class.selectors
             texts += (block.driver for block in device_class.config)
         return any(GROUP in text for text in texts)
-
-
-def _is_for_sleep(taint: Taint) -> bool:
-    """Return whether the operator removes a taint as soon as the controller connects."""
-    return taint.key == f"{GROUP}/disconnected" or taint.value == "toleration-expired"
-
-
-def as_available(attributes: Mapping[str, Any], known: Peripheral) -> dict[str, Any]:
-    """Return the attributes that an unavailable controller would have if pods could get it.
-
-    Without device taints, the operator hides the input of such a controller from the scheduler, and
-    sets its `inputKind` to "unavailable". The Peripheral still describes that input.
-    """
-    available = {name: value for name, value in attributes.items() if name != "unavailable"}
-    if available.get("inputKind") == "unavailable":
-        del available["inputKind"]
-        available |= dict.fromkeys(("input", *known.inputs), True)
-    if known.input_kind:
-        available["inputKind"] = known.input_kind
-    return available
-
-
-def as_attribute(name: str) -> str:
-    """Cut a device name to the size of a ResourceSlice attribute, as the operator does."""
-    return name.encode()[:MAX_NAME].decode(errors="ignore")

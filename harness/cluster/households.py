@@ -18,7 +18,7 @@ from kubectl_bluetooth.model.claims.template import template
 from kubectl_bluetooth.model.kinds.claims import Claim
 from kubectl_bluetooth.model.kinds.peripherals import Peripheral
 from kubectl_bluetooth.model.names import GROUP, address_of
-from kubectl_bluetooth.model.state.cluster import Snapshot
+from kubectl_bluetooth.model.state.cluster import ClusterState
 from kubectl_bluetooth.model.workloads import SCREEN, Workload
 
 from harness.cluster import standin
@@ -129,7 +129,7 @@ class Household:
         change = {"spec": {"replicas": replicas}}
         assert self._api.patch(f"{self._deployments}/{name}/scale", change).error is None
 
-    def settle(self) -> Snapshot:
+    def settle(self) -> ClusterState:
         """Wait until each pod runs or cannot be scheduled, and return the household's objects.
 
         The scheduler tries a pod again only after up to ten seconds. It tries a new pod at once, so
@@ -201,7 +201,7 @@ class Household:
                 return False
         return True
 
-    def _read(self) -> Snapshot:
+    def _read(self) -> ClusterState:
         def listed(path: str, kind: str) -> list[Object]:
             return [item | {"kind": kind} for item in self._items(path)]
 
@@ -209,7 +209,7 @@ class Household:
             names = (*self.nodes, *self.pads)
             return [item for item in listed(path, kind) if item["metadata"]["name"] in names]
 
-        return Snapshot.of(
+        return ClusterState.of(
             [
                 *listed(self._pods, "Pod"),
                 *listed(self._deployments, "Deployment"),

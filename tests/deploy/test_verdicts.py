@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from draplugin.kube import RESOURCECLAIMS, Api
 from kubectl_bluetooth.cluster.kubectl import Kubectl
-from kubectl_bluetooth.model.state.cluster import Snapshot
+from kubectl_bluetooth.model.state.cluster import ClusterState
 
 from harness.cluster import controlplane
 from harness.cluster.plugin import binaries
@@ -115,7 +115,7 @@ def test_the_scheduler_gives_the_verdicts_of_the_table(cluster, release):
 
     # The plugin tells the old rules by the API version in which kubectl lists them.
     listed = json.loads(kubectl("get", "devicetaintrules,deviceclasses,resourceslices", "-o=json"))
-    (controller,) = Snapshot.of(listed["items"]).controllers
+    (controller,) = ClusterState.of(listed["items"]).controllers
     tainting = {name for name, row in rules.items() if row.verdict == "matches"}
     assert {taint.rule for taint in controller.taints} == tainting
 
@@ -128,4 +128,4 @@ async def test_deeply_nested_parameters_break_no_list_of_claims(cluster, monkeyp
     async with await Api.connect(cluster.kubeconfig) as api:
         assert "deep" in [found["metadata"]["name"] for found in await api.list(RESOURCECLAIMS)]
     plugin = Kubectl(f"--kubeconfig={cluster.kubeconfig}")
-    assert "play/deep" in Snapshot.of(plugin.items("resourceclaims", "-A")).claims
+    assert "play/deep" in ClusterState.of(plugin.items("resourceclaims", "-A")).claims

@@ -19,7 +19,7 @@ from draplugin import Device, cel
 from draplugin.explain._cluster import read_cluster
 from draplugin.explain._matching import evaluate
 from kubectl_bluetooth.model import selectors
-from kubectl_bluetooth.model.state.cluster import Snapshot
+from kubectl_bluetooth.model.state.cluster import ClusterState
 
 DRIVER = "bluetooth.liken.sh"
 OURS = f'device.attributes["{DRIVER}"]'
@@ -171,7 +171,7 @@ def test_a_rule_has_one_verdict(release):
         objects = [SLICE, *CLASS_OBJECTS, raw]
         rule = taint_rule(raw, "den")
         outcome = rule and eligibility._outcome_of(world, rule, device, Matcher(device, 1))
-        (controller,) = Snapshot.of(objects).controllers
+        (controller,) = ClusterState.of(objects).controllers
         (explained,) = read_cluster(objects, server=release).slices[0].spec.devices
         found = {
             "operator": word_for(outcome or Outcome.EXCLUDES).replace("fails", "excludes"),

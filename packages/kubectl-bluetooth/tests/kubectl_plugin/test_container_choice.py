@@ -15,7 +15,7 @@ from kubectl_bluetooth.model.diagnosis.input_reader import doubt
 from kubectl_bluetooth.model.kinds.claims import Template
 from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
 from kubectl_bluetooth.model.programs.program import Program
-from kubectl_bluetooth.model.state.cluster import Snapshot
+from kubectl_bluetooth.model.state.cluster import ClusterState
 from kubectl_bluetooth.problem import UNFINISHED, Problem
 
 from .household import template_with
@@ -247,7 +247,7 @@ def test_doctor_expects_a_keyboard_at_the_display_server(text, for_gamepad, for_
 def test_nobody_is_advised_to_remove_the_privilege_of_a_likely_sidecar(more, is_advised):
     stored = program("arcade retroarch vpn:privileged:bluetooth", **more)
     spec = stored.model_pod.spec
-    found = privilege.warnings(Snapshot(), stored, spec, spec.containers[1], ONE.devices)
+    found = privilege.warnings(ClusterState(), stored, spec, spec.containers[1], ONE.devices)
     assert any("remove privileged" in finding.text for finding in found) is is_advised
     assert (doubt(stored, stored.model_pod, GAMEPAD) is None) is is_advised
 

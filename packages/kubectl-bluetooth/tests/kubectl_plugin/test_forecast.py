@@ -128,7 +128,7 @@ def test_a_guess_about_the_container_is_only_a_warning(first, second, status, ca
     objects = Objects("red", game=App(has="red", pod=pod))
     for running in objects.pods.values():
         running["status"]["containerStatuses"][0]["name"] = first
-    cluster = objects.snapshot()
+    cluster = objects.state()
     found = diagnose(cluster, program_of(cluster, GAME))
     assert (found.finding.status, found.can_play) == (status, can_play), found.finding
 

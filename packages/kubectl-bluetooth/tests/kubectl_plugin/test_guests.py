@@ -72,7 +72,7 @@ def replacement(**more):
 
 
 def known_of(made, word="blue"):
-    return made.snapshot().paired(NAMES[word])
+    return made.state().paired(NAMES[word])
 
 
 # The household, and a pad -> its cell USED BY in `list`, and a pattern for what doctor says.
@@ -115,7 +115,7 @@ RESTARTS = {
 
 @pytest.mark.parametrize(("made", "pattern"), RESTARTS.values(), ids=RESTARTS)
 def test_a_restart_is_advised_and_planned_only_if_it_adds_a_player(made, pattern):
-    cluster = made.snapshot()
+    cluster = made.state()
     finding = diagnose(cluster, program_of(cluster, GAME)).finding
     assert (finding.status, bool(finding.command)) == (("problem", True) if pattern else ("ok", False))  # fmt: skip
     assert re.search(pattern or "It has red", finding.text), finding.text
@@ -124,22 +124,22 @@ def test_a_restart_is_advised_and_planned_only_if_it_adds_a_player(made, pattern
 
 
 def test_a_game_can_be_played_with_a_guest_while_its_own_pad_has_a_fault():
-    cluster = home("blue red:refused", "Playing", player=1, replaces_red=True).snapshot()
+    cluster = home("blue red:refused", "Playing", player=1, replaces_red=True).state()
     diagnosis = diagnose(cluster, program_of(cluster, GAME))
     assert diagnosis.can_play
     assert diagnosis.finding.command.startswith("kubectl bluetooth pair")
 
 
 def test_player_1_counts_as_off_only_if_the_pad_that_has_that_number_is_off():
-    assert listing.problems(replacement().snapshot().peripherals.values()) == []
-    pads = home("blue red:off", "Playing", player=2).snapshot().peripherals.values()
+    assert listing.problems(replacement().state().peripherals.values()) == []
+    pads = home("blue red:off", "Playing", player=2).state().peripherals.values()
     assert [found.command for found in listing.problems(pads)] == [
         "kubectl bluetooth player blue 1"
     ]
 
 
 def test_the_guest_of_another_game_is_taken_only_on_request():
-    cluster = home("red blue green:off", "Playing", player=2, kodi=App("1", "green")).snapshot()
+    cluster = home("red blue green:off", "Playing", player=2, kodi=App("1", "green")).state()
     found = forecast_of(cluster, "kodi")
     turn = to_play(cluster, found)
     assert (found.gains, turn.stopped_others) == ([], [])
@@ -165,14 +165,14 @@ LOSSES = {
 
 @pytest.mark.parametrize(("pads", "kodi", "pattern"), LOSSES.values(), ids=LOSSES)
 def test_the_plan_says_when_a_running_game_loses_its_guest(pads, kodi, pattern):
-    cluster = home(pads, "Playing", player=2, kodi=kodi).snapshot()
+    cluster = home(pads, "Playing", player=2, kodi=kodi).state()
     for view in (cluster, as_the_page_sees(cluster)):
         said = " ".join(map(str, to_play(view, forecast_of(view, "kodi")).lost_guests))
         assert re.search(pattern or "^$", said), said
 
 
 def test_a_game_that_is_set_up_again_loses_no_guest_to_itself():
-    cluster = replacement().snapshot()
+    cluster = replacement().state()
     assert not [*lost_guests(cluster, GAME, cluster.controllers, template_with(players=2))]
 
 
@@ -189,7 +189,7 @@ def use(monkeypatch, capsys):
     monkeypatch.setattr(giving.steps, "run", done.append)
 
     def use(made, name, person, **options):
-        cluster = made.snapshot()
+        cluster = made.state()
         program = forecast_of(cluster, name).program
         (container,) = program.item.template.spec.containers
         goal = Goal(program.item, program.templates[0], container, False, (), {}, ())
@@ -261,7 +261,7 @@ def pair(monkeypatch, capsys):
 
     def pair(*households):
         def now():
-            return households[min(int(clock.now), len(households) - 1)].snapshot()
+            return households[min(int(clock.now), len(households) - 1)].state()
 
         monkeypatch.setattr(read_cluster, "read_if_used", lambda _: now())
         monkeypatch.setattr(next_step, "find", lambda _, name: now().paired(name))
@@ -384,7 +384,7 @@ ENDINGS = [
 
 @pytest.mark.parametrize(("game", "command", "ends"), ENDINGS)
 def test_an_advice_that_ends_a_program_says_so(game, command, ends):
-    program = program_of(Objects("red", game=game).snapshot(), GAME)
+    program = program_of(Objects("red", game=game).state(), GAME)
     finding = with_loss(program, Finding("problem", "This helps:", command))
     assert finding.text == (f"This helps. {ENDS_PROGRAM}" if ends else "This helps:")
 
@@ -405,7 +405,7 @@ def test_a_command_names_a_device_by_its_name_if_that_finds_only_this_device(nam
     made = Objects("red blue")
     made.peripherals[NAMES["red"]]["spec"]["alias"] = other
     made.peripherals[NAMES["blue"]]["spec"] |= {"alias": name, "trusted": False}
-    cluster = made.snapshot()
+    cluster = made.state()
     command = cluster.fault_of(cluster.controller(NAMES["blue"])).command
     assert shlex.split(command) == ["kubectl", "bluetooth", "unblock", word]
 
@@ -467,7 +467,7 @@ def test_only_a_guest_that_plays_cannot_be_tested(reason, is_refused):
 )
 def test_a_guest_leaves_without_a_question_or_a_restart(command, monkeypatch, capsys):
     made = replacement()
-    monkeypatch.setattr("kubectl_bluetooth.commands.unpair.command.read_if_used", lambda _: made.snapshot())  # fmt: skip
+    monkeypatch.setattr("kubectl_bluetooth.commands.unpair.command.read_if_used", lambda _: made.state())  # fmt: skip
     after = Objects("blue:off").peripherals[NAMES["blue"]] | {"spec": {"trusted": False}}
     answers = {"get": made.peripherals[NAMES["blue"]], "patch": "", "annotate": "", "delete": ""}
     person = Person("")

@@ -9,7 +9,7 @@ from kubectl_bluetooth import __main__
 from kubectl_bluetooth.commands.use import command, hidraw_option
 from kubectl_bluetooth.model.claims.printed_claim import for_device, with_parameters
 from kubectl_bluetooth.model.claims.selection import Selection
-from kubectl_bluetooth.model.state.cluster import Snapshot
+from kubectl_bluetooth.model.state.cluster import ClusterState
 from kubectl_bluetooth.problem import USAGE, Problem
 
 from .conftest import RecordedKubectl
@@ -99,7 +99,7 @@ def test_the_option_is_refused_where_no_controller_is_given(option):
     ],
 )
 def test_the_notes_warn_and_say_if_no_selected_device_has_the_attribute(devices, named, is_missing):
-    cluster = Snapshot.of(slices(*devices))
+    cluster = ClusterState.of(slices(*devices))
     text = " ".join(hidraw_option.notes(cluster, with_hidraw(named, by_name=False)))
     assert "SDL orders the players itself" in text
     assert "No real gamepad has confirmed" in text
@@ -108,7 +108,7 @@ def test_the_notes_warn_and_say_if_no_selected_device_has_the_attribute(devices,
 
 
 def test_nothing_is_said_about_devices_that_the_user_may_not_read():
-    assert "None of" not in " ".join(hidraw_option.notes(Snapshot(), with_hidraw()))
+    assert "None of" not in " ".join(hidraw_option.notes(ClusterState(), with_hidraw()))
 
 
 def test_the_option_is_read_back():

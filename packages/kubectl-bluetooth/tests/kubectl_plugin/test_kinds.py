@@ -5,7 +5,7 @@ from kubectl_bluetooth.model import selectors
 from kubectl_bluetooth.model.diagnosis.checks import diagnose
 from kubectl_bluetooth.model.kinds.claims import Devices
 from kubectl_bluetooth.model.programs.program import has_discovery, programs
-from kubectl_bluetooth.model.state.cluster import Snapshot
+from kubectl_bluetooth.model.state.cluster import ClusterState
 from kubectl_bluetooth.model.workloads import Workload
 
 from .household import DRIVER, NAMES, App, Objects, forecast_of, household, stopped, words
@@ -26,7 +26,7 @@ def test_a_taint_rule_taints_the_devices_that_it_selects(selector, tainted):
     objects = Objects("red blue", game=stopped())
     spec = {"deviceSelector": selector, "taint": {"key": "bedtime", "effect": "NoSchedule"}}
     objects.others.append({"kind": "DeviceTaintRule", "metadata": {"name": "night"}, "spec": spec})
-    cluster = objects.snapshot()
+    cluster = objects.state()
     assert words(found for found in cluster.controllers if found.taints) == tainted
     obstacle = forecast_of(cluster).obstacle
     assert bool(obstacle and "DeviceTaintRule night" in obstacle.text) == (tainted == "red blue")
@@ -53,7 +53,7 @@ KINDS = {
 @pytest.mark.parametrize(("kind", "field"), KINDS.items())
 @pytest.mark.parametrize("fields", [{}, {"spec": None, "status": None}])
 def test_an_object_without_spec_and_status_is_parsed(kind, field, fields):
-    cluster = Snapshot.of([{"kind": kind, "metadata": {"name": "a"}, **fields}])
+    cluster = ClusterState.of([{"kind": kind, "metadata": {"name": "a"}, **fields}])
     assert len(getattr(cluster, field)) == 1
 
 
@@ -70,7 +70,7 @@ def test_an_object_without_spec_and_status_is_parsed(kind, field, fields):
 )
 def test_the_parameters_of_a_tenant_can_be_any_json(parameters, has_udev):
     devices = Devices.parse({"config": [{"opaque": {"driver": DRIVER, "parameters": parameters}}]})
-    assert has_discovery(Snapshot(), devices, "udev") is has_udev
+    assert has_discovery(ClusterState(), devices, "udev") is has_udev
 
 
 @pytest.mark.parametrize("field", [".name", ".?name.orValue(0)", '["name"]', '["\\x6eame"]'])

@@ -29,7 +29,7 @@ def home():
 @pytest.fixture
 def doctor(home, terminal, capsys, monkeypatch):
     """Return a function that runs doctor with these relays, and returns its lines about the game."""
-    monkeypatch.setattr(command, "read_workloads", lambda *_: home.snapshot())
+    monkeypatch.setattr(command, "read_workloads", lambda *_: home.state())
     monkeypatch.setattr(command, "has_taints", lambda *_: False)
 
     def run(*relays, answer=None):

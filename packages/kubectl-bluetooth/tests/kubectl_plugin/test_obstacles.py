@@ -15,7 +15,7 @@ DEVICES = "bluetooth-input.deviceclass.resource.k8s.io/devices"
 
 def answer(objects):
     """Return the obstacle of the game, or the workloads that stop for it."""
-    cluster = objects.snapshot()
+    cluster = objects.state()
     found = forecast_of(cluster)
     if found.obstacle is not None:
         return found.obstacle.text
@@ -180,7 +180,7 @@ def test_a_quota(objects, pattern):
 @pytest.mark.parametrize(("hard", "helps"), [("4", True), ("3", False)])
 def test_no_restart_is_advised_if_a_quota_would_refuse_the_next_claim(hard, helps):
     objects = limited("red blue", DEVICES, "4", hard, game=App("4", "red"))
-    assert bool(forecast_of(objects.snapshot()).gains) is helps
+    assert bool(forecast_of(objects.state()).gains) is helps
 
 
 @pytest.mark.parametrize(

@@ -13,7 +13,7 @@ from kubectl_bluetooth.commands.doctor import devices
 from kubectl_bluetooth.commands.player import set_player
 from kubectl_bluetooth.completion import completions
 from kubectl_bluetooth.model.kinds.peripherals import DISCONNECT, PLAYER
-from kubectl_bluetooth.model.state.cluster import Snapshot
+from kubectl_bluetooth.model.state.cluster import ClusterState
 from kubectl_bluetooth.problem import UNFINISHED, Problem
 from kubectl_bluetooth.terminal import operator_timeout
 
@@ -106,7 +106,7 @@ REFUSALS = {
 
 @pytest.mark.parametrize(("cluster", "number", "pattern"), REFUSALS.values(), ids=REFUSALS)
 def test_a_refusal_says_why_and_what_works(terminal, monkeypatch, cluster, number, pattern):
-    monkeypatch.setattr(read_cluster, "read_if_used", lambda _: cluster.snapshot())
+    monkeypatch.setattr(read_cluster, "read_if_used", lambda _: cluster.state())
     kubectl = Operator(cluster)
     with pytest.raises(Problem) as raised:
         set_player(kubectl, terminal, "blue", number)
@@ -115,7 +115,7 @@ def test_a_refusal_says_why_and_what_works(terminal, monkeypatch, cluster, numbe
 
 
 def test_no_cause_is_guessed_if_the_claim_cannot_be_read(terminal, monkeypatch):
-    monkeypatch.setattr(read_cluster, "read_if_used", lambda _: Snapshot())
+    monkeypatch.setattr(read_cluster, "read_if_used", lambda _: ClusterState())
     with pytest.raises(Problem, match=rf"with red \({RED}\)\. .* only be player 2"):
         set_player(Operator(game("red blue:odd")), terminal, "blue", 1)
 
@@ -141,7 +141,7 @@ def test_the_shell_completes_the_command():
     ],
 )
 def test_list_and_doctor_say_what_helps_if_player_1_is_off(pads, is_advised):
-    cluster = game(pads).snapshot()
+    cluster = game(pads).state()
     known = [cluster.paired(name) for name in cluster.peripherals]
     expected = [("warning", "kubectl bluetooth player blue 1")] if is_advised else []
     for findings in (listing.problems(known), devices.findings(known, None)):

@@ -46,7 +46,7 @@ def test_doctor_and_the_forecast_answer_for_any_parameters_counts_and_annotation
         workload = home.workloads[GAME]
         for owner in (made, made["spec"], workload, workload["spec"]["template"]):
             owner.setdefault("metadata", {})["annotations"] = annotations()
-        cluster = home.snapshot()
+        cluster = home.state()
         assert workloads.findings(cluster)
         assert to_play(cluster, forecast_of(cluster)).workload == GAME
         # `use` builds a new template from the selection that it reads.
@@ -63,13 +63,13 @@ def test_parameters_are_cut_where_python_could_not_parse_them():
 @pytest.mark.parametrize("test", ['name == "blue"', 'name.startsWith("bl")', 'name.contains("u")'])
 def test_switch_does_not_stop_kodi_for_a_pad_that_the_game_cannot_get(test):
     game = stopped(claim=asking(f"has({OURS}.name) && {OURS}.{test}"))
-    cluster = Objects("red blue:off", kodi=App("red", "red"), game=game).snapshot()
+    cluster = Objects("red blue:off", kodi=App("red", "red"), game=game).state()
     found = forecast_of(cluster)
     assert (stopped_by(to_play(cluster, found).moves), found.doubt) == ([], "")
 
 
 def test_a_selector_that_fails_for_another_device_makes_the_forecast_a_guess():
-    cluster = Objects("tv red", game=stopped(claim=asking(f"{OURS}.joystick"))).snapshot()
+    cluster = Objects("tv red", game=stopped(claim=asking(f"{OURS}.joystick"))).state()
     assert "fails for some devices" in forecast_of(cluster).doubt
 
 
@@ -78,6 +78,6 @@ def test_a_rule_that_cannot_be_evaluated_makes_the_forecast_a_guess():
     selector = {"selectors": [{"cel": {"expression": f'{OURS}.name.matches("^r")'}}]}
     spec = {"deviceSelector": selector, "taint": {"key": "broken", "effect": "NoSchedule"}}
     home.others.append({"kind": "DeviceTaintRule", "metadata": {"name": "old"}, "spec": spec})
-    found = forecast_of(home.snapshot())
+    found = forecast_of(home.state())
     assert found.obstacle is None
     assert "a DeviceTaintRule may taint" in found.doubt

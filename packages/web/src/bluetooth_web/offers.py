@@ -23,7 +23,7 @@ from kubectl_bluetooth.model.forecast.turn import (
 )
 from kubectl_bluetooth.model.names import is_address
 from kubectl_bluetooth.model.state import what_if
-from kubectl_bluetooth.model.state.cluster import Snapshot
+from kubectl_bluetooth.model.state.cluster import ClusterState
 from kubectl_bluetooth.model.state.holders import keepers_of
 from kubectl_bluetooth.model.workloads import Workload
 
@@ -254,7 +254,7 @@ def _cause_in_the_cluster(program: Program) -> str:
     """Return a sentence if a decision of the administrator keeps a program from starting."""
     objects = program.objects
 
-    def would_start(changed: Snapshot) -> bool:
+    def would_start(changed: ClusterState) -> bool:
         return forecast(changed, program.known).obstacle is None
 
     shared = [name for name in objects.peripherals if objects.paired(name).belongs_to_node]

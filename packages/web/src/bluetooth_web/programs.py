@@ -28,8 +28,8 @@ from kubectl_bluetooth.model.kinds.slices import as_attribute
 from kubectl_bluetooth.model.kinds.workloads import WorkloadObject
 from kubectl_bluetooth.model.programs import program as shared
 from kubectl_bluetooth.model.state import what_if
+from kubectl_bluetooth.model.state.cluster import ClusterState
 from kubectl_bluetooth.model.state.cluster import Controller as Device
-from kubectl_bluetooth.model.state.cluster import Snapshot
 from kubectl_bluetooth.model.workloads import Workload
 
 from .cluster import Cluster
@@ -66,7 +66,7 @@ class Program:
     """
 
     # The part of the cluster's objects that the page may read.
-    objects: Snapshot
+    objects: ClusterState
     # The workload with its ResourceClaimTemplates.
     known: shared.Program
     # Whether `objects` includes the ResourceSlices. Otherwise only names can be compared.
@@ -289,9 +289,9 @@ def key_of(workload: Workload) -> str:
     return ".".join(workload)
 
 
-def _snapshot_of(facts: Facts) -> Snapshot:
+def _state_of(facts: Facts) -> ClusterState:
     """Parse the objects that the page has read, and mark the workloads that it may not stop."""
-    objects = Snapshot.of(facts.objects, facts.forbidden, is_partial=True)
+    objects = ClusterState.of(facts.objects, facts.forbidden, is_partial=True)
 
     def may_play(item: WorkloadObject) -> bool:
         # The admission policy allows only one replica, and an owner would undo the change.
@@ -317,7 +317,7 @@ class Programs:
         self._polled_at = 0.0
         self._version = cluster.version
         self._facts = self._reader.facts()
-        self._objects = _snapshot_of(self._facts)
+        self._objects = _state_of(self._facts)
         self._programs: Mapping[str, Program] = {}
         #: The last steps that the page has begun for each program, by its key.
         self.attempts: dict[str, Attempt] = {}
@@ -350,7 +350,7 @@ class Programs:
                 self._programs = {**self._programs, key: replace(program, status=found)}
         return self._programs
 
-    def objects(self) -> Snapshot:
+    def objects(self) -> ClusterState:
         """Return the part of the cluster that the page knows, without reading anything."""
         self._derive()
         return self._objects
@@ -410,7 +410,7 @@ class Programs:
         if facts == self._facts:
             return
         self._facts = facts
-        self._objects = _snapshot_of(facts)
+        self._objects = _state_of(facts)
         found = (
             Program(self._objects, known, facts.can_forecast, facts.rights.get(known.workload, ()))
             for known in shared.programs(self._objects)

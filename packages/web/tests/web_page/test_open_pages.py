@@ -31,7 +31,7 @@ def calls(monkeypatch):
 
         monkeypatch.setattr(module, name, counting)
 
-    for name in ("_snapshot_of", "diagnose", "forecast"):
+    for name in ("_state_of", "diagnose", "forecast"):
         count(programs, name)
     for name in ("household", "live_parts"):
         count(renderings, name)
@@ -106,7 +106,7 @@ async def test_a_change_is_computed_once_for_all_phones(open_on_phones, api, cal
     put_node(api, unschedulable=True)
     await phones.see("cannot start now")
     await phones.catch_up()
-    assert calls == {"_snapshot_of": 1, "forecast": 1, "household": 1, "live_parts": 1}
+    assert calls == {"_state_of": 1, "forecast": 1, "household": 1, "live_parts": 1}
 
 
 async def test_a_new_charge_is_shown_without_a_new_diagnosis(open_on_phones, api, calls):

@@ -18,7 +18,7 @@ from ..model.kinds.claims import DeviceClass
 from ..model.kinds.peripherals import PERIPHERALS_WITH_VERSION
 from ..model.kinds.pods import Pod
 from ..model.names import GROUP
-from ..model.state.cluster import Snapshot
+from ..model.state.cluster import ClusterState
 from .kubectl import Kubectl, KubectlError, Object
 from .lists import Kind, Lists, is_missing, list_as_stored, list_kinds
 
@@ -68,7 +68,7 @@ _IN_NAMESPACE = (
 _NEEDED = (POD, CLAIM, TEMPLATE, CLASS, SLICE, PERIPHERAL)
 
 
-def read(kubectl: Kubectl, namespace: str = "") -> Snapshot:
+def read(kubectl: Kubectl, namespace: str = "") -> ClusterState:
     """Read the Bluetooth devices, and the workloads of `namespace` and of all that claim devices.
 
     If `namespace` is given, the user needs no rights in other namespaces. Raises KubectlError if
@@ -78,8 +78,8 @@ def read(kubectl: Kubectl, namespace: str = "") -> Snapshot:
     return read_namespaces(kubectl, read_overview(kubectl), namespace)
 
 
-def read_if_used(kubectl: Kubectl) -> Snapshot:
-    """Read the cluster's pods, workloads and claims if possible, or return an empty Snapshot.
+def read_if_used(kubectl: Kubectl) -> ClusterState:
+    """Read the cluster's pods, workloads and claims if possible, or return an empty ClusterState.
 
     This is for commands that also work without these objects, such as `list` and `rename`. The
     result is empty if kubectl fails, for example because the user may not read them.
@@ -87,7 +87,7 @@ def read_if_used(kubectl: Kubectl) -> Snapshot:
     try:
         return read(kubectl, kubectl.namespace)
     except KubectlError:
-        return Snapshot()
+        return ClusterState()
 
 
 def read_overview(kubectl: Kubectl, *more: Kind) -> Lists:
@@ -104,7 +104,7 @@ def read_overview(kubectl: Kubectl, *more: Kind) -> Lists:
 
 def read_namespaces(
     kubectl: Kubectl, overview: Lists, namespace: str, more: Collection[str] = ()
-) -> Snapshot:
+) -> ClusterState:
     """Complete an overview as `read` does. `more` names further namespaces to read."""
     found = _of_kinds(overview, _WITHOUT_NAMESPACE)
     unreadable = _forbidden(overview, _WITHOUT_NAMESPACE)
@@ -124,10 +124,10 @@ def read_namespaces(
         except KubectlError as error:
             if namespace in ("", name) or error.reason != "Forbidden":
                 raise
-    snapshot = Snapshot.of(found, unreadable)
-    if any(known.reserved_for for known in snapshot.peripherals.values()):
-        return replace(snapshot, has_reservation_policy=_has_reservation_policy(kubectl))
-    return snapshot
+    state = ClusterState.of(found, unreadable)
+    if any(known.reserved_for for known in state.peripherals.values()):
+        return replace(state, has_reservation_policy=_has_reservation_policy(kubectl))
+    return state
 
 
 def running_pods(kubectl: Kubectl, *apps: str) -> list[Pod] | None:
@@ -140,10 +140,10 @@ def running_pods(kubectl: Kubectl, *apps: str) -> list[Pod] | None:
         return None
 
 
-def with_operators(kubectl: Kubectl, snapshot: Snapshot) -> Snapshot:
-    """Return a copy of a snapshot that also contains the running pods of the operator."""
+def with_operators(kubectl: Kubectl, state: ClusterState) -> ClusterState:
+    """Return a copy of a ClusterState that also contains the running pods of the operator."""
     operators = {pod.key: pod for pod in running_pods(kubectl, OPERATOR) or ()}
-    return replace(snapshot, pods={**operators, **snapshot.pods})
+    return replace(state, pods={**operators, **state.pods})
 
 
 def _read_namespace(kubectl: Kubectl, name: str) -> Lists:
@@ -152,7 +152,7 @@ def _read_namespace(kubectl: Kubectl, name: str) -> Lists:
 
 def _claiming_namespaces(overview: Lists) -> set[str]:
     """Return the namespaces that contain a claim or a template for this driver's devices."""
-    known = Snapshot.of(_of_kinds(overview, (CLASS, CLAIM, TEMPLATE)))
+    known = ClusterState.of(_of_kinds(overview, (CLASS, CLAIM, TEMPLATE)))
     holding = (claim for claim in known.claims.values() if claim.results)
     asking = (
         item

@@ -1,4 +1,4 @@
-"""Reads again only the objects that a command waits for, and keeps the rest of a snapshot."""
+"""Reads again only the objects that a command waits for, and keeps the rest of the state."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import TypeVar
 
 from ..model.kinds.peripherals import PERIPHERALS
-from ..model.state.cluster import Snapshot
+from ..model.state.cluster import ClusterState
 from ..model.workloads import Workload
 from .kubectl import Kubectl, Object
 from .read_cluster import CLAIMS, OUR_SLICES
@@ -17,8 +17,11 @@ _Value = TypeVar("_Value")
 
 
 def of_workloads(
-    kubectl: Kubectl, now: Snapshot, workloads: Collection[Workload], claims: Collection[str] = ()
-) -> Snapshot:
+    kubectl: Kubectl,
+    now: ClusterState,
+    workloads: Collection[Workload],
+    claims: Collection[str] = (),
+) -> ClusterState:
     """Read some workloads again, with their pods and claims. Raises KubectlError.
 
     `claims` names further claims of `now` to read, as namespace/name.
@@ -32,7 +35,7 @@ def of_workloads(
         has_quota = any(quota.namespace == namespace for quota in now.quotas.values())
         kinds = f"{CLAIMS},resourcequotas" if has_quota else CLAIMS
         found += kubectl.with_namespace(namespace).items(kinds)
-    fresh = Snapshot.of(found)
+    fresh = ClusterState.of(found)
     pods = {key: pod for key, pod in now.pods.items() if pod.workload not in workloads}
     pods |= {key: pod for key, pod in fresh.pods.items() if pod.workload in workloads}
     # A new claim of another workload is left out. Without its pod, it would seem to be released.
@@ -49,7 +52,7 @@ def of_workloads(
     )
 
 
-def for_start(kubectl: Kubectl, now: Snapshot, workload: Workload) -> Snapshot:
+def for_start(kubectl: Kubectl, now: ClusterState, workload: Workload) -> ClusterState:
     """Read a starting workload again, with the controllers and the events of its pending pods."""
     now = of_workloads(kubectl, now, [workload])
     place = kubectl.without_namespace().with_namespace(workload.namespace)
@@ -58,11 +61,11 @@ def for_start(kubectl: Kubectl, now: Snapshot, workload: Workload) -> Snapshot:
         if pod.workload == workload and pod.phase == "Pending" and "Event" not in now.unreadable:
             selector = f"--field-selector=involvedObject.uid={pod.metadata.uid}"
             found += place.items("events", selector)
-    fresh = Snapshot.of(found)
+    fresh = ClusterState.of(found)
     return replace(now, peripherals=fresh.peripherals, slices=fresh.slices, events=fresh.events)
 
 
-def _with_pods(kubectl: Kubectl, now: Snapshot, workload: Workload) -> list[Object]:
+def _with_pods(kubectl: Kubectl, now: ClusterState, workload: Workload) -> list[Object]:
     """Return the object of a workload, unless it is gone, and the pods that its labels select."""
     place = kubectl.with_namespace(workload.namespace)
     item = now.workloads.get(workload)

@@ -27,7 +27,7 @@ from ..model.kinds.pods import Pod
 from ..model.kinds.workloads import WorkloadObject
 from ..model.programs.managers import options_to_last
 from ..model.programs.program import REPLICAS
-from ..model.state.cluster import Snapshot
+from ..model.state.cluster import ClusterState
 from ..model.text import readable
 from ..model.workloads import Workload
 from ..problem import UNFINISHED, Problem
@@ -41,14 +41,14 @@ _STOP_TIMEOUT = 120  # seconds
 QUESTION = "Continue? What is not saved is lost."
 
 
-def refusal(kubectl: Kubectl, now: Snapshot, turn: Turn) -> Refusal | None:
+def refusal(kubectl: Kubectl, now: ClusterState, turn: Turn) -> Refusal | None:
     """Return why a turn is not safe or would not last, counting the autoscalers too, or None."""
     namespaces = dict.fromkeys(workload.namespace for workload in turn.scaled)
     autoscalers = [item for namespace in namespaces for item in _autoscalers(kubectl, namespace)]
     return steps.refusal(now, turn, autoscalers)
 
 
-def to_play(kubectl: Kubectl, now: Snapshot, found: Forecast) -> Turn:
+def to_play(kubectl: Kubectl, now: ClusterState, found: Forecast) -> Turn:
     """Return the steps that let a workload play, with the sleeping controllers that can be had.
 
     A workload that is not needed for the start goes on running if the user may not stop it, or if
@@ -65,7 +65,7 @@ def to_play(kubectl: Kubectl, now: Snapshot, found: Forecast) -> Turn:
         spared |= refused
 
 
-def try_rights(kubectl: Kubectl, now: Snapshot, turn: Turn) -> None:
+def try_rights(kubectl: Kubectl, now: ClusterState, turn: Turn) -> None:
     """Raise KubectlError unless the user may carry out all steps.
 
     Otherwise one program could be stopped although the other cannot be started.
@@ -76,7 +76,7 @@ def try_rights(kubectl: Kubectl, now: Snapshot, turn: Turn) -> None:
         _patch(kubectl, turn.workload, {}, "--dry-run=server")
 
 
-def why_not(kubectl: Kubectl, now: Snapshot, turn: Turn) -> str:
+def why_not(kubectl: Kubectl, now: ClusterState, turn: Turn) -> str:
     """Return the `refusal`, or else a right that the user lacks; empty if there is neither."""
     try:
         if found := refusal(kubectl, now, turn):
@@ -87,13 +87,13 @@ def why_not(kubectl: Kubectl, now: Snapshot, turn: Turn) -> str:
         return str(error)
 
 
-def why_not_stop(kubectl: Kubectl, now: Snapshot, workload: Workload) -> str:
+def why_not_stop(kubectl: Kubectl, now: ClusterState, workload: Workload) -> str:
     """Return why the user cannot stop a workload safely; empty if nothing speaks against it."""
     stop = Stop(workload, now.workloads[workload].replicas, "")
     return why_not(kubectl, now, Turn(workload, [stop], Outcome()))
 
 
-def left_running(kubectl: Kubectl, now: Snapshot, workload: Workload) -> str:
+def left_running(kubectl: Kubectl, now: ClusterState, workload: Workload) -> str:
     """Return the message about a workload that cannot be stopped, although its screen is needed."""
     reason = why_not_stop(kubectl, now, workload)
     return f"{workload} goes on running on the same screen. {reason}".strip()
@@ -111,7 +111,7 @@ def also_stopped(*turns: Turn) -> str:
 
 
 def run(
-    kubectl: Kubectl, terminal: Terminal, now: Snapshot, moves: Sequence[Move], timeout: int = 0
+    kubectl: Kubectl, terminal: Terminal, now: ClusterState, moves: Sequence[Move], timeout: int = 0
 ) -> Callable[[Pod], bool]:
     """Carry out the steps, and return the function that tells new pods from the replaced pods.
 
@@ -168,7 +168,9 @@ def _record(kubectl: Kubectl, terminal: Terminal, item: WorkloadObject, value: s
             )
 
 
-def _wait(kubectl: Kubectl, terminal: Terminal, now: Snapshot, wait: Wait, timeout: int) -> None:
+def _wait(
+    kubectl: Kubectl, terminal: Terminal, now: ClusterState, wait: Wait, timeout: int
+) -> None:
     """Wait until the stopped workloads have released their controllers, or raise Problem."""
     end = time.monotonic() + timeout
     claims = [found.claim for found in now.controllers if found.name in wait.devices]

@@ -21,7 +21,7 @@ from ..model.forecast.turn import Reserve, Start, Turn, notes, refusal_of, to_go
 from ..model.kinds.pods import Pod
 from ..model.kinds.workloads import WorkloadObject
 from ..model.programs.program import allocated_to, our_claims, program_of
-from ..model.state.cluster import Snapshot
+from ..model.state.cluster import ClusterState
 from ..model.text import readable
 from ..model.workloads import START_TIMEOUT, Workload
 from ..problem import OK, UNFINISHED, USAGE, Problem
@@ -87,7 +87,7 @@ def switch(kubectl: Kubectl, terminal: Terminal, options: Options) -> int:
 
 
 def _plan(
-    kubectl: Kubectl, terminal: Terminal, now: Snapshot, workload: Workload, *, force: bool
+    kubectl: Kubectl, terminal: Terminal, now: ClusterState, workload: Workload, *, force: bool
 ) -> Turn:
     """Return the steps that let a workload play, or raise an error if they would not help it."""
     program = program_of(now, workload)
@@ -110,7 +110,7 @@ def _plan(
     return turn
 
 
-def _vacancy(now: Snapshot, turn: Turn) -> Finding | None:
+def _vacancy(now: ClusterState, turn: Turn) -> Finding | None:
     """Return what helps if the workload keeps its pod, and its player 1 is off."""
     if turn.starts:
         return None
@@ -120,7 +120,7 @@ def _vacancy(now: Snapshot, turn: Turn) -> Finding | None:
     return next((vacancy.finding for vacancy in found), None)
 
 
-def _handovers(now: Snapshot, turn: Turn) -> list[Reserve]:
+def _handovers(now: ClusterState, turn: Turn) -> list[Reserve]:
     """Return the steps that take a workload's next keyboards from other namespaces."""
     program = program_of(now, turn.workload)
     kept = [] if turn.starts else allocated_to(now, program)
@@ -152,7 +152,9 @@ def _plays(
     return True
 
 
-def _read_again(kubectl: Kubectl, terminal: Terminal, workload: Workload, timeout: int) -> Snapshot:
+def _read_again(
+    kubectl: Kubectl, terminal: Terminal, workload: Workload, timeout: int
+) -> ClusterState:
     """Read the cluster after the steps, even if the API server is away for up to `timeout`."""
     read = partial(read_cluster.read, kubectl, workload.namespace)
     return outlast(terminal, time.monotonic() + timeout, read, is_read=True)

@@ -12,7 +12,7 @@ from ...model.diagnosis.mount_collisions import reads_input_of_node
 from ...model.finding import Finding
 from ...model.kinds.peripherals import Peripheral
 from ...model.programs.program import our_claims, programs
-from ...model.state.cluster import Snapshot
+from ...model.state.cluster import ClusterState
 from ...model.workloads import Workload
 
 
@@ -66,7 +66,7 @@ def _command(known: Peripheral) -> str:
     return f"kubectl bluetooth use deployment/NAME {selection}{place}"
 
 
-def without_claim(cluster: Snapshot) -> Iterator[Finding]:
+def without_claim(cluster: ClusterState) -> Iterator[Finding]:
     """Yield a warning for each workload that waits in vain for a controller in /dev/input.
 
     The relay takes the input of every paired controller that is not shared with the node. So a

@@ -11,7 +11,7 @@ from ...model.finding import Finding
 from ...model.kinds.pods import Pod
 from ...model.names import GROUP
 from ...model.programs.program import programs
-from ...model.state.cluster import Snapshot
+from ...model.state.cluster import ClusterState
 
 _BUS = "/run/dbus"
 # Many pods mount the bus for systemd or for Avahi. The manual of Home Assistant asks for this mount
@@ -19,7 +19,7 @@ _BUS = "/run/dbus"
 _USES_BLUETOOTH = re.compile(r"home-?assistant|theengs|bluez|bluetooth|\bble(\b|2)", re.IGNORECASE)
 
 
-def findings(cluster: Snapshot, operators: Sequence[Pod]) -> Iterator[Finding]:
+def findings(cluster: ClusterState, operators: Sequence[Pod]) -> Iterator[Finding]:
     """Yield a warning for each such workload. `operators` are the running pods of the operator."""
     private = {
         pod.spec.node_name

@@ -25,7 +25,7 @@ from ...model.diagnosis.mount_collisions import reads_input_of_node
 from ...model.kinds.pods import Pod
 from ...model.kinds.workloads import WorkloadObject
 from ...model.names import GROUP
-from ...model.state.cluster import Snapshot
+from ...model.state.cluster import ClusterState
 from ...model.workloads import CLAIM_ANNOTATION, OWN_CLAIM
 from .host_bus import asks_bus
 
@@ -55,7 +55,7 @@ def survey(kubectl: Kubectl) -> Lists:
     return found | list_as_stored(kubectl, POD, f"/api/v1/pods?{urlencode(query)}")
 
 
-def read_workloads(kubectl: Kubectl, found: Lists) -> Snapshot:
+def read_workloads(kubectl: Kubectl, found: Lists) -> ClusterState:
     """Complete a survey with the pods of the namespaces that concern doctor.
 
     Raises KubectlError if the user may not list all pods, and has not named a namespace.

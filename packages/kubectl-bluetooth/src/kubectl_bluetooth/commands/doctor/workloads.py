@@ -30,13 +30,13 @@ from ...model.programs.program import (
     programs,
 )
 from ...model.programs.replacement import is_rolling
-from ...model.state.cluster import Snapshot
+from ...model.state.cluster import ClusterState
 from .devices import without_claim
 
 _EVICTED = "Such a claim has no tolerations, so its pod is deleted when the controller sleeps."
 
 
-def findings(cluster: Snapshot, stranded: Collection[str] = ()) -> list[Finding]:
+def findings(cluster: ClusterState, stranded: Collection[str] = ()) -> list[Finding]:
     """Return the diagnosis of each workload that uses controllers, and warnings about risky setups.
 
     The warnings are about workloads and DeviceClasses that work now, but can fail later or grant
@@ -55,7 +55,7 @@ def findings(cluster: Snapshot, stranded: Collection[str] = ()) -> list[Finding]
     return list(dict.fromkeys((*found, *_screens(cluster), *without_claim(cluster))))
 
 
-def _screens(cluster: Snapshot) -> Iterator[Finding]:
+def _screens(cluster: ClusterState) -> Iterator[Finding]:
     """Yield the workloads of each screen, with a warning if several of them run on one node."""
     by_screen: dict[str, list[Program]] = {}
     for program in programs(cluster):
@@ -91,7 +91,7 @@ def _of_class(item: DeviceClass) -> Iterator[Finding]:
         yield Finding("warning", text, f"kubectl patch deviceclass {name} --patch='{removal}'")
 
 
-def _warnings(cluster: Snapshot, program: Program) -> Iterator[Finding]:
+def _warnings(cluster: ClusterState, program: Program) -> Iterator[Finding]:
     """Yield warnings about the risky settings of a workload that uses controllers.
 
     These are a controller that is requested in `resources.limits`, a rolling update, a mount that
@@ -124,7 +124,7 @@ def _warnings(cluster: Snapshot, program: Program) -> Iterator[Finding]:
 
 
 def without_tolerations(
-    cluster: Snapshot, has_taints: Callable[[str], bool | None]
+    cluster: ClusterState, has_taints: Callable[[str], bool | None]
 ) -> Iterator[Finding]:
     """Yield a problem for each workload of `use` whose pod is deleted when its controller sleeps.
 
@@ -147,7 +147,7 @@ def without_tolerations(
         yield about(program.workload, Finding("problem", text, use_again(program)))
 
 
-def _about_rivals(cluster: Snapshot, program: Program) -> Iterator[Finding]:
+def _about_rivals(cluster: ClusterState, program: Program) -> Iterator[Finding]:
     """Yield a warning if a waiting workload would take the controllers at the next restart."""
     if not program.replicas or not allocated_to(cluster, program):
         return
@@ -161,7 +161,7 @@ def _about_rivals(cluster: Snapshot, program: Program) -> Iterator[Finding]:
         yield Finding("warning", " ".join(sentences), program.workload.switch)
 
 
-def _without_joydev(cluster: Snapshot, program: Program) -> Iterator[Finding]:
+def _without_joydev(cluster: ClusterState, program: Program) -> Iterator[Finding]:
     """Yield a warning if `use` has given a workload a gamepad, but not its file /dev/input/jsN.
 
     A stored template for the preset kiosk can lack it, as does that for a device of unknown kind.

@@ -21,7 +21,7 @@ from ...model.forecast.turn import Turn, advice, notes, to_restart
 from ...model.kinds.peripherals import Peripheral
 from ...model.programs.program import Program, allocated_to, program_of, programs
 from ...model.state import what_if
-from ...model.state.cluster import Controller, Snapshot
+from ...model.state.cluster import ClusterState, Controller
 from ...model.text import readable
 from ...problem import OK, UNFINISHED, Problem
 from ...terminal import Terminal
@@ -79,7 +79,7 @@ def wait_for_loan(kubectl: Kubectl, paired: Peripheral) -> Peripheral:
     return paired
 
 
-def _read_when_settled(kubectl: Kubectl, terminal: Terminal, paired: Peripheral) -> Snapshot:
+def _read_when_settled(kubectl: Kubectl, terminal: Terminal, paired: Peripheral) -> ClusterState:
     """Read the cluster, for a few seconds if it lacks the kind or the loan of a new device."""
     end = time.monotonic() + _LOAN_WITHIN
     while True:
@@ -92,7 +92,7 @@ def _read_when_settled(kubectl: Kubectl, terminal: Terminal, paired: Peripheral)
         time.sleep(_INTERVAL)
 
 
-def _is_slice_behind(cluster: Snapshot, known: Peripheral) -> bool:
+def _is_slice_behind(cluster: ClusterState, known: Peripheral) -> bool:
     """Return whether the ResourceSlice, from which forecasts are made, lacks a device's kind."""
     if not (cluster.slices and known.input_kind):
         return False
@@ -148,7 +148,7 @@ def suggest_next_step(
     return OK
 
 
-def _with_room_for(cluster: Snapshot, paired: Peripheral) -> list[Forecast]:
+def _with_room_for(cluster: ClusterState, paired: Peripheral) -> list[Forecast]:
     """Forecast the running workloads that a restart would give a new device, once it is on."""
     cluster = what_if.with_connected(cluster, paired.name)
     running = (
@@ -160,7 +160,7 @@ def _with_room_for(cluster: Snapshot, paired: Peripheral) -> list[Forecast]:
 
 
 def _explain_restarts(
-    terminal: Terminal, cluster: Snapshot, paired: Peripheral, games: Sequence[Program]
+    terminal: Terminal, cluster: ClusterState, paired: Peripheral, games: Sequence[Program]
 ) -> None:
     """Say why some games need a restart for a new gamepad, and how they avoid the next restart."""
     if not paired.is_gamepad:
@@ -174,7 +174,7 @@ def _explain_restarts(
         terminal.say(f"    {use_again(first, '--keep-room')}")
 
 
-def _agrees(kubectl: Kubectl, terminal: Terminal, now: Snapshot, turn: Turn) -> bool:
+def _agrees(kubectl: Kubectl, terminal: Terminal, now: ClusterState, turn: Turn) -> bool:
     """Ask whether to restart a workload, unless the restart would fail or lose its controllers."""
     if reason := turns.why_not(kubectl, now, turn):
         terminal.say(f"{turn.workload} has room for it, but is not restarted: {reason}")
@@ -209,7 +209,7 @@ def _is_kind_known(paired: Peripheral) -> bool:
 def _suggest_use(
     kubectl: Kubectl,
     terminal: Terminal,
-    cluster: Snapshot,
+    cluster: ClusterState,
     paired: Peripheral,
     controller: Controller | None,
 ) -> None:
@@ -235,13 +235,13 @@ def _suggest_use(
         terminal.say(line)
 
 
-def _obstacle_to(cluster: Snapshot, program: Program) -> Finding | None:
+def _obstacle_to(cluster: ClusterState, program: Program) -> Finding | None:
     """Return why the next pod of a workload could not start even if all controllers were on."""
     return forecast(what_if.switched_on(cluster), program).obstacle
 
 
 def _restart(
-    kubectl: Kubectl, terminal: Terminal, now: Snapshot, turn: Turn, paired: Peripheral
+    kubectl: Kubectl, terminal: Terminal, now: ClusterState, turn: Turn, paired: Peripheral
 ) -> int:
     """Restart a workload, and check that it has taken the new device. Return the exit status."""
     workload = turn.workload

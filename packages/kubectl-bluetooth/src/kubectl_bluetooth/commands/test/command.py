@@ -24,7 +24,7 @@ from ...model.forecast.safety import refusal_to_scale
 from ...model.kinds.peripherals import PERIPHERALS, Peripheral
 from ...model.kinds.pods import Pod
 from ...model.names import GROUP
-from ...model.state.cluster import Snapshot
+from ...model.state.cluster import ClusterState
 from ...model.text import readable
 from ...problem import OK, UNFINISHED, Problem
 from ...terminal import Terminal
@@ -145,7 +145,7 @@ def _lacks_hidraw(kubectl: Kubectl, device: Peripheral) -> bool:
     The result is False if the user may not read them. The pod then reports a missing device.
     """
     try:
-        cluster = Snapshot.of(kubectl.items(*OUR_SLICES))
+        cluster = ClusterState.of(kubectl.items(*OUR_SLICES))
     except KubectlError as error:
         if error.reason != "Forbidden":
             raise
@@ -169,7 +169,7 @@ def _how_to_stop(kubectl: Kubectl, device: Peripheral) -> Iterator[str]:
             if workload.use:
                 stored = place.get(workload.kind, workload.name)
                 replicas = stored["spec"]["replicas"]
-                if refused := refusal_to_scale(Snapshot.of([stored]), {workload: 0}):
+                if refused := refusal_to_scale(ClusterState.of([stored]), {workload: 0}):
                     yield str(refused)
                     return
                 yield f"    kubectl scale {workload.arguments} --replicas=0"

@@ -20,7 +20,7 @@ from ...model.kinds.peripherals import Peripheral
 from ...model.kinds.pods import Pod
 from ...model.programs.program import Program, allocated_to, our_claims, programs
 from ...model.state import what_if
-from ...model.state.cluster import Snapshot
+from ...model.state.cluster import ClusterState
 from ...model.text import readable
 from ...model.workloads import Workload
 from ...problem import Problem
@@ -39,7 +39,7 @@ class Restarts:
     """
 
     def __init__(
-        self, kubectl: Kubectl, terminal: Terminal, now: Snapshot, device: Peripheral
+        self, kubectl: Kubectl, terminal: Terminal, now: ClusterState, device: Peripheral
     ) -> None:
         self._kubectl = kubectl
         self._terminal = terminal
@@ -142,7 +142,7 @@ class Restarts:
         end = time.monotonic() + _PUBLISHED_WITHIN
         while time.monotonic() < end:
             slices = self._kubectl.items(*read_cluster.OUR_SLICES)
-            cluster = Snapshot.of(slices)
+            cluster = ClusterState.of(slices)
             controller = cluster.controller(self._device.name)
             if controller is None or "unavailable" in controller.attributes:
                 return

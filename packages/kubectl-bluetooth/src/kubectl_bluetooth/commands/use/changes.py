@@ -15,14 +15,14 @@ from ...model.kinds.claims import Template
 from ...model.kinds.workloads import WorkloadObject
 from ...model.programs.managers import options_to_last
 from ...model.programs.program import Program
-from ...model.state.cluster import Snapshot
+from ...model.state.cluster import ClusterState
 from ...model.workloads import CLAIM_ANNOTATION, CONTAINER_ANNOTATION
 from ...terminal.steps import Step
 from . import workload_patch
 
 
 def creations(
-    kubectl: Kubectl, now: Snapshot, program: Program, wanted: Template, device_class: str
+    kubectl: Kubectl, now: ClusterState, program: Program, wanted: Template, device_class: str
 ) -> Iterator[Step]:
     """Yield the steps that create the default DeviceClass and the claim template, if missing.
 
@@ -55,7 +55,7 @@ def creations(
 
 def workload_changes(
     kubectl: Kubectl,
-    now: Snapshot,
+    now: ClusterState,
     item: WorkloadObject,
     change: Object,
     *phrases: str,

@@ -14,7 +14,7 @@ from ...model.forecast.turn import Move, stopped_by
 from ...model.kinds.pods import Pod
 from ...model.programs.program import Program
 from ...model.state import what_if
-from ...model.state.cluster import Snapshot
+from ...model.state.cluster import ClusterState
 from ...problem import OK, UNFINISHED, Problem
 from ...terminal import Terminal, steps
 from . import (
@@ -38,7 +38,7 @@ from .options import Options
 def give(
     kubectl: Kubectl,
     terminal: Terminal,
-    now: Snapshot,
+    now: ClusterState,
     program: Program,
     goal: Goal,
     options: Options,
@@ -119,7 +119,7 @@ def give(
 
 
 def _patch(
-    kubectl: Kubectl, now: Snapshot, program: Program, goal: Goal, removed: Sequence[Collision]
+    kubectl: Kubectl, now: ClusterState, program: Program, goal: Goal, removed: Sequence[Collision]
 ) -> Object:
     """Return the patch for the workload, which also replaces pods that have lost tolerations."""
     change = workload_patch.merged(
@@ -134,7 +134,7 @@ def _patch(
 
 
 def _choose_node(
-    terminal: Terminal, now: Snapshot, found: Forecast, options: Options
+    terminal: Terminal, now: ClusterState, found: Forecast, options: Options
 ) -> tuple[str, Sequence[str]]:
     """Offer to keep a workload on one node, if the scheduler could move it to another room.
 

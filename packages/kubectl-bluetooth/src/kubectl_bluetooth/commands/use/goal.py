@@ -19,7 +19,7 @@ from ...model.names import GROUP
 from ...model.programs.managers import is_of_helm
 from ...model.programs.program import REVISION, Program, revision_of
 from ...model.programs.variables import PROTON, SDL
-from ...model.state.cluster import Snapshot
+from ...model.state.cluster import ClusterState
 from ...model.workloads import CONTAINER_ANNOTATION, OWN_CLAIM
 from . import environment, fixed_paths, hidraw_option, preflight, workload_patch
 from .options import Options
@@ -53,7 +53,7 @@ class Goal:
 
 def goal_for(
     kubectl: Kubectl,
-    now: Snapshot,
+    now: ClusterState,
     program: Program,
     item: WorkloadObject,
     container_name: str,

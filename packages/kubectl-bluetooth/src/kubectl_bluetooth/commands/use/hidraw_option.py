@@ -9,7 +9,7 @@ from ...model.claims.selection import Selection
 from ...model.forecast.matching import can_get
 from ...model.kinds.claims import DeviceClass, Template
 from ...model.names import GROUP
-from ...model.state.cluster import Snapshot
+from ...model.state.cluster import ClusterState
 from ...problem import USAGE, Problem
 
 _CONTRADICTIONS = {
@@ -34,7 +34,7 @@ def refuse_without_effect(template: Template, preset: str) -> None:
         raise Problem(_CONTRADICTIONS.get(preset, _NO_GAMEPAD), USAGE)
 
 
-def notes(now: Snapshot, template: Template) -> Iterator[str]:
+def notes(now: ClusterState, template: Template) -> Iterator[str]:
     """Yield what a user should know about the hidraw device, if a claim template asks for it."""
     if not Selection.of(template).hidraw:
         return

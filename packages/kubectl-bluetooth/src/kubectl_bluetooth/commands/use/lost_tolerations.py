@@ -10,11 +10,11 @@ from ...cluster.taints import has_taints
 from ...model.claims import tolerations
 from ...model.kinds.claims import Template
 from ...model.programs.program import Program
-from ...model.state.cluster import Snapshot
+from ...model.state.cluster import ClusterState
 from ...terminal.steps import Step
 
 
-def renewal(kubectl: Kubectl, now: Snapshot, wanted: Template) -> Iterator[Step]:
+def renewal(kubectl: Kubectl, now: ClusterState, wanted: Template) -> Iterator[Step]:
     """Yield the step that creates a template again, if it was stored without its tolerations."""
     stored = now.templates.get(wanted.key)
     if stored is None or tolerations.are_stored(stored.devices):
@@ -30,7 +30,7 @@ def renewal(kubectl: Kubectl, now: Snapshot, wanted: Template) -> Iterator[Step]
         yield f"Create the ResourceClaimTemplate {name} again, with its lost tolerations", renew
 
 
-def needs_restart(kubectl: Kubectl, now: Snapshot, program: Program) -> bool:
+def needs_restart(kubectl: Kubectl, now: ClusterState, program: Program) -> bool:
     """Return whether a pod of a workload would be deleted when its controller sleeps."""
     if tolerations.are_allocated(now, program):
         return False

@@ -11,7 +11,7 @@ from ...model.forecast.forecast import Forecast
 from ...model.forecast.placement import HOSTNAME, command_to_keep, hostname_of
 from ...model.kinds.workloads import WorkloadObject
 from ...model.names import GROUP
-from ...model.state.cluster import Snapshot
+from ...model.state.cluster import ClusterState
 from ...terminal import Terminal
 
 KEPT_ON = f"{GROUP}/kept-on-node"
@@ -33,7 +33,7 @@ def ask(terminal: Terminal, found: Forecast, node: str) -> bool:
     return terminal.confirm(f"Keep it on node {node}?", "")
 
 
-def advice(now: Snapshot, found: Forecast, node: str) -> list[str]:
+def advice(now: ClusterState, found: Forecast, node: str) -> list[str]:
     """Return the lines that tell a user, who could not be asked, how to keep a workload."""
     return [
         f"{_warning(found)} To keep it on {node}, run:",
@@ -41,7 +41,7 @@ def advice(now: Snapshot, found: Forecast, node: str) -> list[str]:
     ]
 
 
-def keeping(now: Snapshot, node: str) -> Object:
+def keeping(now: ClusterState, node: str) -> Object:
     """Return the patch that keeps a workload on a node. It is empty if `node` is empty."""
     return _patch(hostname_of(now, node)) if node else {}
 

@@ -7,10 +7,10 @@ from collections.abc import Iterator
 from ...model.claims.selection import SWITCHED_ON
 from ...model.forecast.matching import can_get
 from ...model.kinds.claims import Template
-from ...model.state.cluster import Snapshot
+from ...model.state.cluster import ClusterState
 
 
-def notes(now: Snapshot, template: Template) -> Iterator[str]:
+def notes(now: ClusterState, template: Template) -> Iterator[str]:
     """Yield what a user should know if a claim template lets the players change."""
     devices = template.devices
     orders = (block.order for block in devices.config)

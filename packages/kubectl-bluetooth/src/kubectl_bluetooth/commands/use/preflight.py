@@ -26,7 +26,7 @@ from ...model.forecast.turn import (
 from ...model.kinds.claims import DeviceClass, Template
 from ...model.programs.program import Program, allocated_to, program_of
 from ...model.programs.replacement import holdup
-from ...model.state.cluster import Snapshot
+from ...model.state.cluster import ClusterState
 from ...model.text import readable
 from ...model.workloads import Workload
 from ...problem import UNFINISHED, Problem
@@ -40,7 +40,7 @@ _NO_TAINTS = (
 )
 
 
-def forecast_with(now: Snapshot, program: Program, template: Template) -> Forecast:
+def forecast_with(now: ClusterState, program: Program, template: Template) -> Forecast:
     """Forecast the next start of a workload with a claim from `template`."""
     default = DeviceClass.parse(single_claim.device_class())
     classes = {default.name: default, **now.classes}
@@ -50,7 +50,7 @@ def forecast_with(now: Snapshot, program: Program, template: Template) -> Foreca
 def check(
     kubectl: Kubectl,
     terminal: Terminal,
-    now: Snapshot,
+    now: ClusterState,
     found: Forecast,
     *,
     restarts: bool,
@@ -94,7 +94,7 @@ def both_run(workload: Workload, others: Sequence[Workload]) -> str:
 
 
 def _stops_on_screen(
-    kubectl: Kubectl, terminal: Terminal, now: Snapshot, found: Forecast
+    kubectl: Kubectl, terminal: Terminal, now: ClusterState, found: Forecast
 ) -> list[Move]:
     """Return the steps that leave one workload running on the screen, or raise Problem.
 
@@ -119,7 +119,9 @@ def _stops_on_screen(
     return stops
 
 
-def _check_holders(kubectl: Kubectl, terminal: Terminal, now: Snapshot, found: Forecast) -> None:
+def _check_holders(
+    kubectl: Kubectl, terminal: Terminal, now: ClusterState, found: Forecast
+) -> None:
     """Say which workloads have the controllers, and raise Problem if a pod would wait for them."""
     workload = found.program.workload
     turn = to_play(now, found, spared=now.workloads)
@@ -148,7 +150,7 @@ def _check_holders(kubectl: Kubectl, terminal: Terminal, now: Snapshot, found: F
 
 
 def _stopping_rivals(
-    kubectl: Kubectl, terminal: Terminal, now: Snapshot, found: Forecast, *, may_ask: bool
+    kubectl: Kubectl, terminal: Terminal, now: ClusterState, found: Forecast, *, may_ask: bool
 ) -> Sequence[Move]:
     """Return the steps that stop the waiting workloads if the user agrees, or raise Problem."""
     turn = to_stop_rivals(now, found)

@@ -15,7 +15,7 @@ from ...model.installation.operator_release import too_old
 from ...model.programs.managers import manager_of
 from ...model.programs.program import Program, our_claims
 from ...model.programs.variables import SDL
-from ...model.state.cluster import Controller, Snapshot
+from ...model.state.cluster import ClusterState, Controller
 from ...model.workloads import OWN_CLAIM
 from . import environment, fixed_paths, guest_option, hidraw_option, mount_removal, player_order
 from .goal import Goal
@@ -28,7 +28,9 @@ _ABOUT_MANAGER = {
 }
 
 
-def notes(now: Snapshot, program: Program, goal: Goal, gets: Sequence[Controller]) -> Iterator[str]:
+def notes(
+    now: ClusterState, program: Program, goal: Goal, gets: Sequence[Controller]
+) -> Iterator[str]:
     """Yield the remarks that `kubectl bluetooth use` prints below its list of planned changes.
 
     For example, they say which controllers the workload loses, which container gets the
@@ -89,7 +91,7 @@ def notes_on_mounts(goal: Goal, removed: Sequence[Collision]) -> Iterator[str]:
 
 
 def warnings(
-    now: Snapshot, program: Program, goal: Goal, removed: Sequence[Collision]
+    now: ClusterState, program: Program, goal: Goal, removed: Sequence[Collision]
 ) -> Iterator[Finding]:
     """Yield the warnings about the privilege of the container, as it is after the change."""
     gone = [collision.mount for collision in removed]

@@ -12,13 +12,13 @@ from ...model.forecast.forecast import Forecast
 from ...model.forecast.turn import Reserve
 from ...model.kinds.claims import Devices
 from ...model.programs.program import Program
-from ...model.state.cluster import Controller, Snapshot
+from ...model.state.cluster import ClusterState, Controller
 from ...model.text import readable
 from ...terminal import Terminal
 from ...terminal.steps import Step
 
 
-def plan(now: Snapshot, found: Forecast, *, restarts: bool) -> list[Reserve]:
+def plan(now: ClusterState, found: Forecast, *, restarts: bool) -> list[Reserve]:
     """Return the handovers of the keyboards that a workload is going to have."""
     namespace = found.program.workload.namespace
     return handover.handovers(now, namespace, _expected(found, restarts=restarts))
@@ -41,7 +41,7 @@ def steps_for(kubectl: Kubectl, terminal: Terminal, planned: Sequence[Reserve]) 
 
 
 def steps_to_release(
-    kubectl: Kubectl, terminal: Terminal, now: Snapshot, program: Program, instead: Devices
+    kubectl: Kubectl, terminal: Terminal, now: ClusterState, program: Program, instead: Devices
 ) -> list[Step]:
     """Return the steps that free the keyboards which the claim `instead` does not ask for."""
     planned = []

@@ -13,7 +13,7 @@ from ...model.forecast.placement import neighbours, nodes_of, possible_nodes
 from ...model.programs.managers import options_to_last
 from ...model.programs.program import Program, is_for_media_bus, our_claims, programs
 from ...model.state import what_if
-from ...model.state.cluster import Snapshot
+from ...model.state.cluster import ClusterState
 from ...model.workloads import SCREEN, Workload
 from ...problem import OK, USAGE, Problem
 from ...terminal import Terminal, steps
@@ -24,7 +24,7 @@ from .preflight import both_run
 
 
 def choose(
-    kubectl: Kubectl, terminal: Terminal, now: Snapshot, found: Forecast, options: Options
+    kubectl: Kubectl, terminal: Terminal, now: ClusterState, found: Forecast, options: Options
 ) -> dict[Workload, str]:
     """Return the screens that workloads are to get, from --screen or from the user's answers.
 
@@ -57,7 +57,9 @@ def choose(
     return dict.fromkeys((own, *filter(shares, without_screen)), screen)
 
 
-def steps_for(kubectl: Kubectl, now: Snapshot, screens: Mapping[Workload, str]) -> Iterator[Step]:
+def steps_for(
+    kubectl: Kubectl, now: ClusterState, screens: Mapping[Workload, str]
+) -> Iterator[Step]:
     """Yield a step for each workload that is not on its screen yet."""
     for workload, screen in screens.items():
         if screen != now.screen_of(workload):
@@ -66,7 +68,7 @@ def steps_for(kubectl: Kubectl, now: Snapshot, screens: Mapping[Workload, str]) 
 
 
 def change_only_screen(
-    kubectl: Kubectl, terminal: Terminal, now: Snapshot, program: Program, options: Options
+    kubectl: Kubectl, terminal: Terminal, now: ClusterState, program: Program, options: Options
 ) -> int:
     """Run `use --screen` without further options, which leaves controllers and pods alone."""
     workload = program.workload
@@ -95,7 +97,7 @@ def change_only_screen(
     return OK
 
 
-def _others_on_node(now: Snapshot, found: Forecast) -> Iterator[Workload]:
+def _others_on_node(now: ClusterState, found: Forecast) -> Iterator[Workload]:
     """Yield the other workloads with controllers that can run on the same node."""
     # `now` lists the controllers of only one node if the user has just chosen that node.
     possible = set(possible_nodes(now, found.program))
@@ -109,7 +111,7 @@ def _others_on_node(now: Snapshot, found: Forecast) -> Iterator[Workload]:
             yield other.workload
 
 
-def _unused_name(now: Snapshot, workload: Workload) -> str:
+def _unused_name(now: ClusterState, workload: Workload) -> str:
     """Return a name for a new screen. It contains the namespace, so that tenants stay apart."""
     stem = f"{workload.namespace[:29]}.{workload.name[:29]}".rstrip(".-")
     used = set(map(now.screen_of, now.workloads))
@@ -117,7 +119,7 @@ def _unused_name(now: Snapshot, workload: Workload) -> str:
     return next(name for name in names if name not in used)
 
 
-def _may_label(kubectl: Kubectl, now: Snapshot, workload: Workload) -> bool:
+def _may_label(kubectl: Kubectl, now: ClusterState, workload: Workload) -> bool:
     try:
         _label(kubectl, now, workload, "test", "--dry-run=server")
     except KubectlError as error:
@@ -127,7 +129,9 @@ def _may_label(kubectl: Kubectl, now: Snapshot, workload: Workload) -> bool:
     return True
 
 
-def _label(kubectl: Kubectl, now: Snapshot, workload: Workload, screen: str, *more: str) -> None:
+def _label(
+    kubectl: Kubectl, now: ClusterState, workload: Workload, screen: str, *more: str
+) -> None:
     patch = json.dumps({"metadata": {"labels": {SCREEN: screen}}})
     options = (f"--patch={patch}", *options_to_last(now.workloads[workload]), *more)
     place = kubectl.without_namespace().with_namespace(workload.namespace)

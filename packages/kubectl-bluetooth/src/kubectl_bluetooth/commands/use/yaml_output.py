@@ -14,7 +14,7 @@ from ...model.kinds.workloads import WorkloadObject
 from ...model.programs.managers import source_of
 from ...model.programs.program import Program
 from ...model.programs.variables import SDL
-from ...model.state.cluster import Snapshot
+from ...model.state.cluster import ClusterState
 from ...model.text import readable
 from ...model.workloads import SCREEN
 from ...terminal import Terminal
@@ -24,7 +24,12 @@ from .goal import Goal
 
 
 def print_goal(
-    kubectl: Kubectl, terminal: Terminal, now: Snapshot, program: Program, goal: Goal, screen: str
+    kubectl: Kubectl,
+    terminal: Terminal,
+    now: ClusterState,
+    program: Program,
+    goal: Goal,
+    screen: str,
 ) -> None:
     """Print the warnings about a goal to stderr, and then its YAML to stdout."""
     for note in hidraw_option.notes(now, goal.template):

@@ -12,7 +12,7 @@ from dataclasses import replace
 from ..kinds.peripherals import Peripheral
 from ..names import address_of
 from ..programs.program import Program, allocated_to
-from ..state.cluster import Snapshot
+from ..state.cluster import ClusterState
 from .selection import Selection
 from .selector_mismatch import REMOTE, fits
 
@@ -22,7 +22,7 @@ FIXED_PLAYER = "A gamepad that is named in use has a fixed player, which no gues
 
 
 def comparison(
-    now: Snapshot, program: Program, before: Selection, after: Selection
+    now: ClusterState, program: Program, before: Selection, after: Selection
 ) -> Iterator[str]:
     """Yield lines for the user that say which controllers a workload gets before and after `use`.
 
@@ -41,14 +41,14 @@ def comparison(
         yield from about_named(now, both)
 
 
-def about_named(now: Snapshot, advised: Selection) -> Iterator[str]:
+def about_named(now: ClusterState, advised: Selection) -> Iterator[str]:
     """Yield `FIXED_PLAYER` if the `use` command of an advice names a gamepad."""
     if any(now.paired(_device(now, text)).is_gamepad for text in advised.named):
         yield FIXED_PLAYER
 
 
 def combined(
-    now: Snapshot, program: Program, before: Selection, after: Selection
+    now: ClusterState, program: Program, before: Selection, after: Selection
 ) -> Selection | None:
     """Merge a workload's earlier and new choice of controllers, so that it would get both.
 
@@ -79,7 +79,7 @@ def combined(
     return replace(after, named=tuple(named), players=players, preset=preset)
 
 
-def with_controller(now: Snapshot, program: Program, new: Peripheral) -> Selection | None:
+def with_controller(now: ClusterState, program: Program, new: Peripheral) -> Selection | None:
     """Return the selection with which a workload of `use` would also get the controller `new`."""
     before = Selection.of(program.templates[0])
     if new.is_gamepad and before.players:
@@ -89,7 +89,7 @@ def with_controller(now: Snapshot, program: Program, new: Peripheral) -> Selecti
     return combined(now, program, before, after)
 
 
-def _device(now: Snapshot, text: str) -> str:
+def _device(now: ClusterState, text: str) -> str:
     """Return the name in the ResourceSlice of the device whose address or display name is `text`.
 
     If there is no such device, the result is `text` itself.

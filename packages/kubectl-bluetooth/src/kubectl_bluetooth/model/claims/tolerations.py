@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from ..kinds.claims import Devices
 from ..programs.program import Program, our_claims
-from ..state.cluster import Snapshot
+from ..state.cluster import ClusterState
 from ..workloads import OWN_CLAIM
 
 
@@ -18,7 +18,7 @@ def are_stored(devices: Devices) -> bool:
     return all(option.tolerations for option in devices.options)
 
 
-def are_allocated(cluster: Snapshot, program: Program) -> bool:
+def are_allocated(cluster: ClusterState, program: Program) -> bool:
     """Return whether the claims that `use` has given to a workload's pods have tolerations."""
     claims = [
         claim.claim

@@ -28,7 +28,7 @@ from ..kinds.workloads import WorkloadObject
 from ..programs.managers import manager_of, source_of
 from ..programs.program import PodClaim, Program, allocated_to, is_for_media_bus, our_claims
 from ..state import what_if
-from ..state.cluster import Controller, Snapshot
+from ..state.cluster import ClusterState, Controller
 from ..text import readable
 from ..workloads import CONTAINER_ANNOTATION, OWN_CLAIM, Workload
 from . import mount_collisions, waiting
@@ -75,7 +75,7 @@ class Diagnosis:
 
 
 def diagnose(
-    cluster: Snapshot, program: Program, stages: Collection[Stage] = tuple(Stage)
+    cluster: ClusterState, program: Program, stages: Collection[Stage] = tuple(Stage)
 ) -> Diagnosis | None:
     """Check whether a workload has received its controllers, and report the first failed check.
 
@@ -109,7 +109,7 @@ def with_loss(program: Program, finding: Finding) -> Finding:
     return finding
 
 
-def collisions_in(cluster: Snapshot, pod: Pod) -> Iterator[tuple[PodClaim, list[Collision]]]:
+def collisions_in(cluster: ClusterState, pod: Pod) -> Iterator[tuple[PodClaim, list[Collision]]]:
     """Yield the mounts of a pod that hide the device files or udev entries of its controllers.
 
     Each result is a claim, together with the colliding mounts of one container that uses it.
@@ -138,12 +138,12 @@ def use_again(program: Program, *more: str) -> str:
     return Selection.of(program.templates[0]).command(program.workload, *more)
 
 
-def _claims(cluster: Snapshot, pods: Sequence[Pod]) -> Iterator[tuple[Pod, PodClaim]]:
+def _claims(cluster: ClusterState, pods: Sequence[Pod]) -> Iterator[tuple[Pod, PodClaim]]:
     """Yield a pair of pod and claim for each claim of these pods for this driver's devices."""
     return ((pod, claim) for pod in pods for claim in our_claims(cluster, pod))
 
 
-def _request(cluster: Snapshot, program: Program) -> Iterator[Finding]:
+def _request(cluster: ClusterState, program: Program) -> Iterator[Finding]:
     """Yield findings about mistakes in the way that a workload requests its controllers.
 
     An annotation that requests them can be wrong, the ResourceClaim of a pod can be missing, or
@@ -159,7 +159,7 @@ def _request(cluster: Snapshot, program: Program) -> Iterator[Finding]:
                 yield from _without_claim(cluster, pod, entry)
 
 
-def _undone(cluster: Snapshot, program: Program, item: WorkloadObject) -> Iterator[Finding]:
+def _undone(cluster: ClusterState, program: Program, item: WorkloadObject) -> Iterator[Finding]:
     """Yield a problem if a workload has lost the claim that `kubectl bluetooth use` added.
 
     A remaining ResourceClaimTemplate proves that the workload should still have the claim, because
@@ -187,7 +187,7 @@ def _undone(cluster: Snapshot, program: Program, item: WorkloadObject) -> Iterat
         yield Finding("problem", f"{text} {remedy}", use_again(program))
 
 
-def _without_claim(cluster: Snapshot, pod: Pod, entry: ClaimEntry) -> Iterator[Finding]:
+def _without_claim(cluster: ClusterState, pod: Pod, entry: ClaimEntry) -> Iterator[Finding]:
     """Yield a finding for an entry of a pod's resourceClaims whose ResourceClaim does not exist.
 
     Without the claim, only names show whether the pod waits for this driver. So the entry is
@@ -213,7 +213,7 @@ def _without_claim(cluster: Snapshot, pod: Pod, entry: ClaimEntry) -> Iterator[F
         yield Finding("problem", text + hint, f"kubectl get {kind.lower()}s -n {namespace}")
 
 
-def _match(cluster: Snapshot, program: Program) -> Iterator[Finding]:
+def _match(cluster: ClusterState, program: Program) -> Iterator[Finding]:
     """Yield findings if no controller matches a claim, or an allocated one is gone or unusable."""
     unmatched = partial(find_unmatched_request, cluster, program.workload.namespace)
     for _, claim in _claims(cluster, program.pods):
@@ -249,7 +249,7 @@ def _moved(program: Program, claim: PodClaim) -> Iterator[Finding]:
             yield Finding("warning", f"{text} Create the claim again without that selector.")
 
 
-def _unusable(cluster: Snapshot, program: Program) -> Iterator[Finding]:
+def _unusable(cluster: ClusterState, program: Program) -> Iterator[Finding]:
     """Yield findings if an allocated controller is gone or unusable, or if none can connect."""
     held = allocated_to(cluster, program)
     for gain in losses(cluster, held):
@@ -262,14 +262,14 @@ def _unusable(cluster: Snapshot, program: Program) -> Iterator[Finding]:
         yield from filter(None, faults)
 
 
-def _fault_of(cluster: Snapshot, controller: Controller) -> Finding | None:
+def _fault_of(cluster: ClusterState, controller: Controller) -> Finding | None:
     """Return why a controller delivers no input, even after a press of a button, or None."""
     # The web page shows a fault of the connection on the controller itself.
     of_link = None if cluster.is_partial else cluster.link_fault_of(controller)
     return cluster.fault_of(controller) or of_link
 
 
-def _by_restart(cluster: Snapshot, found: Forecast, gain: Gain) -> Finding:
+def _by_restart(cluster: ClusterState, found: Forecast, gain: Gain) -> Finding:
     """Return a finding that gives a reason for a restart, and says how to restart safely."""
     if command := advice(cluster, found, is_for_sleep=gain.is_for_sleep):
         return Finding(gain.status, f"{gain.text}:", command)
@@ -278,7 +278,7 @@ def _by_restart(cluster: Snapshot, found: Forecast, gain: Gain) -> Finding:
     )
 
 
-def _allocation(cluster: Snapshot, program: Program) -> Iterator[Finding]:
+def _allocation(cluster: ClusterState, program: Program) -> Iterator[Finding]:
     """Yield a finding for each claim for controllers that keeps a workload's pod from starting.
 
     Either the scheduler has not allocated the claim and placed the pod, or the kubelet could not
@@ -291,13 +291,13 @@ def _allocation(cluster: Snapshot, program: Program) -> Iterator[Finding]:
             yield from filter(None, [waiting.refused(cluster, pod, claim)])
 
 
-def _creation(cluster: Snapshot, program: Program) -> Iterator[Finding]:
+def _creation(cluster: ClusterState, program: Program) -> Iterator[Finding]:
     """Yield a finding for each scheduled pod whose containers the kubelet has not created."""
     for pod, _ in _claims(cluster, program.pods):
         yield from filter(None, [waiting.stuck(cluster, pod)])
 
 
-def _container(cluster: Snapshot, program: Program) -> Iterator[Finding]:
+def _container(cluster: ClusterState, program: Program) -> Iterator[Finding]:
     """Yield a finding for each of a workload's claims for controllers that no container uses.
 
     The claim that `kubectl bluetooth use` or a pod's annotation adds is also reported if it has
@@ -314,7 +314,7 @@ def _container(cluster: Snapshot, program: Program) -> Iterator[Finding]:
             yield _about_sidecar(program, found, "problem")
 
 
-def _reader(cluster: Snapshot, program: Program) -> Iterator[Finding]:
+def _reader(cluster: ClusterState, program: Program) -> Iterator[Finding]:
     """Yield a warning if the evidence suggests another container for the claim.
 
     The workload may work all the same: a sidecar such as lircd can read devices of its own.
@@ -335,7 +335,7 @@ def _about_sidecar(program: Program, found: Doubt, status: Status) -> Finding:
     return Finding(status, f"{text} If {found.holder} is right, name it in this command:", command)
 
 
-def _device_files(cluster: Snapshot, program: Program) -> Iterator[Finding]:
+def _device_files(cluster: ClusterState, program: Program) -> Iterator[Finding]:
     """Yield findings if a workload's pods cannot open the device files of their controllers.
 
     A volume mount, such as /dev/input, can hide the files. Or the pod sets `hostUsers: false` while
@@ -383,7 +383,7 @@ def _is_for_user_namespace(claim: PodClaim) -> bool:
     return False in given or all(controller.is_media_bus for controller in claim.held)
 
 
-def _running(cluster: Snapshot, program: Program) -> Iterator[Finding]:
+def _running(cluster: ClusterState, program: Program) -> Iterator[Finding]:
     """Yield findings if a container that uses controllers is not running, or its pod is missing.
 
     If `cluster` lacks pods, as in the web page, the workload's status must show that its pods are
@@ -425,7 +425,7 @@ def _why_no_pod(item: WorkloadObject) -> str:
     return failure.message if failure is not None and failure.status == "True" else ""
 
 
-def _next_start(cluster: Snapshot, program: Program) -> Iterator[Finding]:
+def _next_start(cluster: ClusterState, program: Program) -> Iterator[Finding]:
     """Yield findings if a workload's next pod would not get the controllers that it uses now.
 
     Its claim or claim template was deleted, no paired device matches the claim, the forecast finds
@@ -460,7 +460,7 @@ def _next_start(cluster: Snapshot, program: Program) -> Iterator[Finding]:
             yield Finding("warning", text, "kubectl bluetooth list")
 
 
-def _best_controllers(cluster: Snapshot, program: Program) -> Iterator[Finding]:
+def _best_controllers(cluster: ClusterState, program: Program) -> Iterator[Finding]:
     """Yield findings if one of the controllers has a fault, or a restart gets better ones."""
     held = allocated_to(cluster, program)
     if not held:
@@ -481,7 +481,7 @@ def _best_controllers(cluster: Snapshot, program: Program) -> Iterator[Finding]:
                 yield Finding("warning", f"{text} A nodeSelector makes it run there.")
 
 
-def _success(cluster: Snapshot, program: Program) -> Finding:
+def _success(cluster: ClusterState, program: Program) -> Finding:
     """Return the "ok" finding for a workload without problems, which lists its controllers.
 
     If the workload uses no controller, the finding says that it is stopped.
@@ -504,7 +504,7 @@ def _success(cluster: Snapshot, program: Program) -> Finding:
     return Finding("ok", f"It has {listed}.{more}{place}")
 
 
-_CHECKS: dict[Stage, Callable[[Snapshot, Program], Iterator[Finding]]] = {
+_CHECKS: dict[Stage, Callable[[ClusterState, Program], Iterator[Finding]]] = {
     Stage.REQUEST: _request,
     Stage.MATCH: _match,
     Stage.ALLOCATION: _allocation,

@@ -17,7 +17,7 @@ from ..kinds.claims import Devices
 from ..kinds.metadata import Object
 from ..kinds.pods import Container, Mount, PodSpec, Volume, in_their_lists
 from ..programs.program import has_discovery
-from ..state.cluster import Snapshot
+from ..state.cluster import ClusterState
 
 LOSS = (
     "Without the node's /dev/input, the program loses USB keyboards, wired gamepads and infrared"
@@ -73,7 +73,7 @@ class Collision:
         )
 
 
-def has_udev_entries(cluster: Snapshot, devices: Devices) -> bool:
+def has_udev_entries(cluster: ClusterState, devices: Devices) -> bool:
     """Return whether a claim adds entries for its devices to udev's database in a container."""
     return has_discovery(cluster, devices, "udev")
 

@@ -16,7 +16,7 @@ from ..finding import Finding
 from ..kinds.claims import Claim
 from ..kinds.peripherals import Peripheral
 from ..programs.program import allocated_to, programs
-from ..state.cluster import Snapshot
+from ..state.cluster import ClusterState
 
 _DOCTOR = "kubectl bluetooth doctor"
 
@@ -50,7 +50,7 @@ def obstacle(known: Peripheral, number: int, peripherals: Sequence[Peripheral]) 
 
 
 def fixed_player(
-    cluster: Snapshot, known: Peripheral, number: int, game: Sequence[Peripheral]
+    cluster: ClusterState, known: Peripheral, number: int, game: Sequence[Peripheral]
 ) -> Finding:
     """Return why a gamepad cannot take a number that its game has, and how a restart achieves it.
 

@@ -19,7 +19,7 @@ from ..kinds.pods import Container, PodSpec, in_their_lists
 from ..programs.managers import source_of
 from ..programs.program import Program, has_discovery
 from ..programs.variables import SDL
-from ..state.cluster import Snapshot
+from ..state.cluster import ClusterState
 from .checks import use_again
 from .input_reader import doubt
 from .mount_collisions import mounts_udev
@@ -27,7 +27,7 @@ from .mount_collisions import mounts_udev
 HIDAPI = SDL.name
 
 
-def needs_variable(cluster: Snapshot, devices: Devices, container: Container) -> bool:
+def needs_variable(cluster: ClusterState, devices: Devices, container: Container) -> bool:
     """Return whether SDL in a container would prefer the real gamepads to the files of its claim.
 
     `devices` is the `devices` field of the claim. With `discovery: [hidraw]` the result is false,
@@ -42,7 +42,7 @@ def needs_variable(cluster: Snapshot, devices: Devices, container: Container) ->
 
 
 def warnings(
-    cluster: Snapshot, program: Program, spec: PodSpec, container: Container, devices: Devices
+    cluster: ClusterState, program: Program, spec: PodSpec, container: Container, devices: Devices
 ) -> Iterator[Finding]:
     """Yield warnings about the privilege of a container with a claim, and about SDL's variable.
 
@@ -67,7 +67,7 @@ def warnings(
 
 
 def _about_sdl(
-    cluster: Snapshot, program: Program, container: Container, devices: Devices
+    cluster: ClusterState, program: Program, container: Container, devices: Devices
 ) -> Iterator[Finding]:
     """Yield a warning if SDL opens the wrong devices, or if its variable is no longer needed."""
     name = container.name

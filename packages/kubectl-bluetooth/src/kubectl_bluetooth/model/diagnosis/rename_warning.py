@@ -6,11 +6,11 @@ from ..forecast.matching import wants
 from ..kinds.slices import as_attribute
 from ..programs.program import Program, programs
 from ..state import what_if
-from ..state.cluster import Snapshot
+from ..state.cluster import ClusterState
 from ..text import readable
 
 
-def broken_by_rename(cluster: Snapshot, device: str, name: str) -> list[Program]:
+def broken_by_rename(cluster: ClusterState, device: str, name: str) -> list[Program]:
     """Return the workloads whose claims match a device now, but would not match it after a rename.
 
     `device` is the name of the Peripheral. `name` is its new alias or, if the alias is removed, the

@@ -21,7 +21,7 @@ from ..kinds.pods import Pod
 from ..names import address_of
 from ..programs.program import PodClaim, Program
 from ..state import what_if
-from ..state.cluster import Snapshot
+from ..state.cluster import ClusterState
 from .containers import STARTING, describe_command
 
 PATIENCE = 60.0  # seconds
@@ -32,7 +32,7 @@ _OF_KUBELET = re.compile(r"^.*NodePrepareResources failed for ResourceClaim \S+:
 _PREEMPTION = re.compile(r"\s*(still not schedulable|no new claims to deallocate|preemption:).*")
 
 
-def without_claim(cluster: Snapshot, pod: Pod) -> Finding:
+def without_claim(cluster: ClusterState, pod: Pod) -> Finding:
     """Return a finding for a pod whose claim has not been generated from its template yet."""
     refusal = _last_warning(cluster, pod, "FailedResourceClaimCreation")
     if not refusal:
@@ -49,7 +49,7 @@ def without_claim(cluster: Snapshot, pod: Pod) -> Finding:
 
 
 def without_controllers(
-    cluster: Snapshot, program: Program, claim: PodClaim, cause: Finding
+    cluster: ClusterState, program: Program, claim: PodClaim, cause: Finding
 ) -> Finding:
     """Return the finding for a pod that gets no controllers, for the reason `cause`.
 
@@ -74,7 +74,7 @@ def in_use(found: Forecast) -> str:
     )
 
 
-def _cause(cluster: Snapshot, program: Program, claim: PodClaim) -> Finding | None:
+def _cause(cluster: ClusterState, program: Program, claim: PodClaim) -> Finding | None:
     """Return why a claim of a waiting pod is not allocated, or None if no cause is known."""
     found = forecast(cluster, program)
     if found.obstacle is not None:
@@ -92,7 +92,7 @@ def _cause(cluster: Snapshot, program: Program, claim: PodClaim) -> Finding | No
     return Finding("problem", text, " && ".join(stops))
 
 
-def unscheduled(cluster: Snapshot, program: Program, pod: Pod, claim: PodClaim) -> Finding:
+def unscheduled(cluster: ClusterState, program: Program, pod: Pod, claim: PodClaim) -> Finding:
     """Return a finding that explains why the scheduler has not placed a pod and its claim."""
     if bypass := placement.bypass(cluster, program, pod.spec):
         return bypass
@@ -113,7 +113,7 @@ def unscheduled(cluster: Snapshot, program: Program, pod: Pod, claim: PodClaim) 
     return Finding("problem", f"{text} The scheduler says: {message}", describe_command(pod))
 
 
-def refused(cluster: Snapshot, pod: Pod, claim: PodClaim) -> Finding | None:
+def refused(cluster: ClusterState, pod: Pod, claim: PodClaim) -> Finding | None:
     """Return a problem if the operator has refused to prepare the claim of a starting pod."""
     # After any later event, such as the pull of an image, the refusal is over.
     last = next(iter(cluster.events_of(pod)), None)
@@ -125,7 +125,7 @@ def refused(cluster: Snapshot, pod: Pod, claim: PodClaim) -> Finding | None:
     return Finding("problem", f"Its pod cannot start. {text}", "kubectl bluetooth list")
 
 
-def stuck(cluster: Snapshot, pod: Pod) -> Finding | None:
+def stuck(cluster: ClusterState, pod: Pod) -> Finding | None:
     """Return a finding if the kubelet has not created a pod's containers for a while."""
     if not _is_being_created(pod):
         return None
@@ -150,7 +150,7 @@ def _is_being_created(pod: Pod) -> bool:
     return pod.phase == "Pending" and is_starting and not has_failed
 
 
-def _last_warning(cluster: Snapshot, pod: Pod, reason: str = "") -> str:
+def _last_warning(cluster: ClusterState, pod: Pod, reason: str = "") -> str:
     """Return the message of a pod's last warning with this reason, or with any of the kubelet."""
     for event in cluster.events_of(pod):
         is_of_kubelet = event.reason not in ("FailedScheduling", "FailedResourceClaimCreation")
@@ -160,7 +160,7 @@ def _last_warning(cluster: Snapshot, pod: Pod, reason: str = "") -> str:
     return ""
 
 
-def _status(cluster: Snapshot, pod: Pod) -> Status:
+def _status(cluster: ClusterState, pod: Pod) -> Status:
     """Return "problem" if a pod has made no progress for `PATIENCE`, and otherwise "warning"."""
     passed = (pod.condition(step) for step in ("PodScheduled", "Initialized"))
     times = [condition.since for condition in passed if condition.status == "True"]

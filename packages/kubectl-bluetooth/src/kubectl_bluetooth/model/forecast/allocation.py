@@ -16,7 +16,7 @@ from ..claims.selector_mismatch import expressions
 from ..kinds.claims import Devices, RequestOption
 from ..names import GROUP
 from ..selectors import Verdict, verdict
-from ..state.cluster import Controller, Snapshot, once_per_snapshot
+from ..state.cluster import ClusterState, Controller, once_per_state
 from .matching import matching, may_be_ours, untolerated
 
 # A tenant can write a claim for which the search would take hours.
@@ -51,7 +51,7 @@ class Request(NamedTuple):
 Allocation = Sequence[Sequence[Controller]]
 
 
-def parse(cluster: Snapshot, devices: Devices) -> list[Request]:
+def parse(cluster: ClusterState, devices: Devices) -> list[Request]:
     """Return the requests for controllers in the `devices` field of a claim."""
     return [
         Request(
@@ -63,7 +63,7 @@ def parse(cluster: Snapshot, devices: Devices) -> list[Request]:
     ]
 
 
-def unmodelled(cluster: Snapshot, devices: Devices) -> Iterator[str]:
+def unmodelled(cluster: ClusterState, devices: Devices) -> Iterator[str]:
     """Yield a phrase, such as "constraints", for each part of a claim that `allocate` ignores."""
     if devices.has_constraints:
         yield "constraints"
@@ -83,8 +83,8 @@ def unmodelled(cluster: Snapshot, devices: Devices) -> Iterator[str]:
                 yield "a request for controllers that a DeviceTaintRule may taint"
 
 
-@once_per_snapshot
-def _verdicts(cluster: Snapshot, option: RequestOption) -> set[Verdict]:
+@once_per_state
+def _verdicts(cluster: ClusterState, option: RequestOption) -> set[Verdict]:
     selectors = expressions(cluster, option)
     return {verdict(selectors, controller.attributes) for controller in cluster.controllers}
 
@@ -130,8 +130,8 @@ def _choices(request: Request, node: str, free: frozenset[str]) -> Iterator[Sequ
             yield ()
 
 
-@once_per_snapshot
-def _option(cluster: Snapshot, option: RequestOption) -> Option:
+@once_per_state
+def _option(cluster: ClusterState, option: RequestOption) -> Option:
     has_class = option.device_class in cluster.classes
     candidates = matching(cluster, option) if has_class else []
     return Option(
@@ -142,7 +142,7 @@ def _option(cluster: Snapshot, option: RequestOption) -> Option:
     )
 
 
-def _order(cluster: Snapshot, devices: Devices, request: str) -> str:
+def _order(cluster: ClusterState, devices: Devices, request: str) -> str:
     """Return the parameter `order` of one request. The claim overrides its DeviceClasses."""
     of_classes = (block for found in cluster.classes_of(devices) for block in found.config)
     orders = [

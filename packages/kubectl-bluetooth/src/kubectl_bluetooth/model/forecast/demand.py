@@ -9,7 +9,7 @@ from ..devices.ownership import not_reserved_for_others
 from ..kinds.claims import DeviceRequest, Devices
 from ..kinds.pods import ClaimEntry
 from ..programs.program import PodClaim, Program, our_claims
-from ..state.cluster import Controller, Snapshot
+from ..state.cluster import ClusterState, Controller
 from ..workloads import OWN_CLAIM, Workload
 from . import placement
 from .allocation import Allocation, Option, Request, allocate, parse, unmodelled
@@ -34,7 +34,7 @@ class Demand:
     unmodelled: str
 
     @classmethod
-    def of(cls, cluster: Snapshot, program: Program, instead: Devices | None = None) -> Demand:
+    def of(cls, cluster: ClusterState, program: Program, instead: Devices | None = None) -> Demand:
         """Collect the requests of a workload's next pod.
 
         `instead` is the `devices` field of a claim that replaces the claim which `use` has added.
@@ -86,7 +86,7 @@ def taken(*pods: Allocation) -> list[Controller]:
     return [controller for pod in pods for request in pod for controller in request]
 
 
-def _as_admitted(cluster: Snapshot, namespace: str, claim: PodClaim) -> PodClaim:
+def _as_admitted(cluster: ClusterState, namespace: str, claim: PodClaim) -> PodClaim:
     """Return a claim with the selector that the admission policy for reservations would add."""
     matters = any(controller.is_kept_from(namespace) for controller in cluster.controllers)
     is_new = not claim.entry.claim
@@ -106,7 +106,7 @@ def _as_admitted(cluster: Snapshot, namespace: str, claim: PodClaim) -> PodClaim
     return replace(claim, devices=replace(claim.devices, requests=requests))
 
 
-def _of_standing_claim(cluster: Snapshot, workload: Workload, claim: PodClaim) -> list[Request]:
+def _of_standing_claim(cluster: ClusterState, workload: Workload, claim: PodClaim) -> list[Request]:
     """Return the requests of a claim without a template.
 
     Such a claim keeps its controllers as long as a pod of another workload uses it.

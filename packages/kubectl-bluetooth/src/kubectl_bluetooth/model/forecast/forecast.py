@@ -28,7 +28,7 @@ from ..devices.ownership import kept_by_node
 from ..finding import Finding
 from ..kinds.claims import Devices
 from ..programs.program import Program, allocated_to, our_claims, programs
-from ..state.cluster import Controller, Snapshot, once_per_snapshot
+from ..state.cluster import ClusterState, Controller, once_per_state
 from ..state.holders import has_waiting_claim, keepers_of
 from ..workloads import Workload
 from . import placement
@@ -116,7 +116,7 @@ class Forecast:
 
 
 def forecast(
-    cluster: Snapshot,
+    cluster: ClusterState,
     program: Program,
     instead: Devices | None = None,
     replacing: Collection[Workload] = (),
@@ -152,7 +152,7 @@ def forecast(
     return replace(found, obstacle=obstacle, doubt=doubt, search=trusted, gains_by_guest=by_guest)
 
 
-def _doubt_about_policy(cluster: Snapshot, program: Program, instead: Devices | None) -> str:
+def _doubt_about_policy(cluster: ClusterState, program: Program, instead: Devices | None) -> str:
     """Return a doubt if the workload needs the policy for reservations, which cannot be read."""
     namespace = program.workload.namespace
     matters = any(controller.is_kept_from(namespace) for controller in cluster.controllers)
@@ -171,7 +171,7 @@ def _doubt(part: str) -> str:
 
 
 def refusals(
-    cluster: Snapshot, workload: Workload, controllers: Sequence[Controller]
+    cluster: ClusterState, workload: Workload, controllers: Sequence[Controller]
 ) -> Iterator[Finding]:
     """Yield a problem for each controller that the operator refuses to prepare for a workload."""
     for controller in controllers:
@@ -189,7 +189,7 @@ class _Search:
 
     def __init__(
         self,
-        cluster: Snapshot,
+        cluster: ClusterState,
         program: Program,
         demand: Demand,
         budget: Budget,
@@ -492,12 +492,12 @@ def _fewest(
     return list(stopped)
 
 
-@once_per_snapshot
-def _waiting(cluster: Snapshot) -> list[Program]:
+@once_per_state
+def _waiting(cluster: ClusterState) -> list[Program]:
     return [program for program in programs(cluster) if _is_waiting(cluster, program)]
 
 
-def _is_waiting(cluster: Snapshot, program: Program) -> bool:
+def _is_waiting(cluster: ClusterState, program: Program) -> bool:
     """Return whether a workload has a pod, or is about to have one, that waits for controllers."""
     if program.item is not None and program.workload.use and not program.replicas:
         return False

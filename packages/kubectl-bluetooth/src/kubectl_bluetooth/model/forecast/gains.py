@@ -9,7 +9,7 @@ from ..claims.selection import SWITCHED_ON
 from ..devices.participation import Part, Role
 from ..finding import Status
 from ..programs.program import Program, allocated_to
-from ..state.cluster import Controller, Snapshot
+from ..state.cluster import ClusterState, Controller
 from .demand import Demand, taken
 from .guests import guests_of, joined, parts_of_free
 
@@ -30,7 +30,7 @@ class Gain(NamedTuple):
     takes_guest: bool = False
 
 
-def losses(cluster: Snapshot, has: Sequence[Controller]) -> Iterator[Gain]:
+def losses(cluster: ClusterState, has: Sequence[Controller]) -> Iterator[Gain]:
     """Yield a reason to restart for each controller that its pod cannot keep."""
     for controller in has:
         known = cluster.paired(controller.name)
@@ -46,7 +46,7 @@ def losses(cluster: Snapshot, has: Sequence[Controller]) -> Iterator[Gain]:
 
 
 def improvements(
-    cluster: Snapshot, program: Program, demand: Demand, free: Sequence[str]
+    cluster: ClusterState, program: Program, demand: Demand, free: Sequence[str]
 ) -> Iterator[Gain]:
     """Yield the reasons why new pods on the same nodes would have better controllers.
 
@@ -67,13 +67,13 @@ def improvements(
                 yield from _first_player(cluster, request.order, kept)
 
 
-def playable(cluster: Snapshot, controllers: Sequence[Controller]) -> list[Controller]:
+def playable(cluster: ClusterState, controllers: Sequence[Controller]) -> list[Controller]:
     """Return the controllers that are on, and have no fault."""
     return [found for found in controllers if found.is_on and not cluster.fault_of(found)]
 
 
 def _more_controllers(
-    cluster: Snapshot, program: Program, has: Sequence[Controller], gets: Sequence[Controller]
+    cluster: ClusterState, program: Program, has: Sequence[Controller], gets: Sequence[Controller]
 ) -> Iterator[Gain]:
     """Yield a reason to restart if more people could play with `gets` than can play now."""
     # Nobody wants a restart for the keyboard with which they type on the node.
@@ -106,7 +106,7 @@ def _more_controllers(
 
 
 def _first_player(
-    cluster: Snapshot, order: str, controllers: Sequence[Controller]
+    cluster: ClusterState, order: str, controllers: Sequence[Controller]
 ) -> Iterator[Gain]:
     """Yield a warning if player 1 is off, and only a restart makes another gamepad player 1."""
     if order not in ("connected", "paired", SWITCHED_ON):

@@ -14,7 +14,7 @@ from ..devices.participation import Part, Role, part_of
 from ..kinds.claims import GUESTS, Devices, Template
 from ..kinds.peripherals import Peripheral
 from ..programs.program import Program, allocated_to, our_claims, program_of
-from ..state.cluster import Controller, Snapshot, once_per_snapshot
+from ..state.cluster import ClusterState, Controller, once_per_state
 from ..workloads import Workload
 from .matching import can_get
 
@@ -38,8 +38,8 @@ class LostGuest:
         return f"{self.controller} can no longer be a guest in {hosts} while both programs run."
 
 
-@once_per_snapshot
-def parts_of_free(cluster: Snapshot) -> dict[str, Part]:
+@once_per_state
+def parts_of_free(cluster: ClusterState) -> dict[str, Part]:
     """Return by name how each controller takes part that the scheduler has not allocated."""
     return {
         controller.name: part_of(cluster.peripherals[controller.name])
@@ -48,8 +48,8 @@ def parts_of_free(cluster: Snapshot) -> dict[str, Part]:
     }
 
 
-@once_per_snapshot
-def guests_of(cluster: Snapshot, program: Program) -> list[Controller]:
+@once_per_state
+def guests_of(cluster: ClusterState, program: Program) -> list[Controller]:
     """Return the gamepads that are lent to the pods of a workload, with or without a player.
 
     If `cluster` lacks pods, as in the web page, the pod names in the Peripherals decide.
@@ -71,7 +71,7 @@ def guests_of(cluster: Snapshot, program: Program) -> list[Controller]:
     ]
 
 
-def joined(cluster: Snapshot, program: Program) -> list[Controller]:
+def joined(cluster: ClusterState, program: Program) -> list[Controller]:
     """Return the guests of a workload that work, are on, and play or can play at once."""
     return [
         guest
@@ -81,7 +81,7 @@ def joined(cluster: Snapshot, program: Program) -> list[Controller]:
     ]
 
 
-def is_undecided(cluster: Snapshot, known: Peripheral) -> bool:
+def is_undecided(cluster: ClusterState, known: Peripheral) -> bool:
     """Return whether the operator has yet to say if a newly paired device becomes a guest."""
     role = part_of(known).role
     if role is not Role.FREE or not known.is_gamepad:
@@ -91,7 +91,7 @@ def is_undecided(cluster: Snapshot, known: Peripheral) -> bool:
     return any(GUESTS in claim.annotations for claim in claims)
 
 
-def template_with_guests(cluster: Snapshot, program: Program) -> Template | None:
+def template_with_guests(cluster: ClusterState, program: Program) -> Template | None:
     """Return the claim template with which the next pod of a workload takes guests, or None."""
     pod = program.model_pod
     keys = (f"{pod.namespace}/{claim.entry.template}" for claim in our_claims(cluster, pod))
@@ -111,7 +111,7 @@ def would_keep_room(program: Program, part: Part) -> bool:
 
 
 def lost_guests(
-    cluster: Snapshot,
+    cluster: ClusterState,
     workload: Workload,
     gets: Sequence[Controller],
     template: Template | None,
@@ -144,7 +144,7 @@ def lost_guests(
             yield LostGuest(guest, part.programs, is_taken)
 
 
-def obstacle_to_guests(cluster: Snapshot, program: Program, gets: Sequence[Controller]) -> str:
+def obstacle_to_guests(cluster: ClusterState, program: Program, gets: Sequence[Controller]) -> str:
     """Return a sentence on what keeps guests from a workload that starts with `gets`, or "".
 
     These are the rules of `lost_guests`, seen from the workload that starts.
@@ -170,7 +170,7 @@ def obstacle_to_guests(cluster: Snapshot, program: Program, gets: Sequence[Contr
     return ""
 
 
-def _has_guests_switched_off(cluster: Snapshot) -> bool:
+def _has_guests_switched_off(cluster: ClusterState) -> bool:
     """Return whether a pod of the operator or a Peripheral shows that no gamepad is lent."""
     containers = (container for pod in cluster.pods.values() for container in pod.spec.containers)
     return any(
@@ -179,7 +179,7 @@ def _has_guests_switched_off(cluster: Snapshot) -> bool:
     ) or any(known.guest.reason == "Disabled" for known in cluster.peripherals.values())
 
 
-def _would_take(cluster: Snapshot, template: Template, gamepad: Controller) -> bool:
+def _would_take(cluster: ClusterState, template: Template, gamepad: Controller) -> bool:
     """Return whether a claim from a template would take a gamepad as a guest."""
     names = template.claim_annotations.get(GUESTS, "").replace(",", " ").split()
     requests = tuple(request for request in template.devices.requests if request.name in names)

@@ -13,14 +13,14 @@ from ..devices.ownership import UNTIL_LAPSE
 from ..kinds.claims import Devices
 from ..programs.program import Program, allocated_to, programs
 from ..state import what_if
-from ..state.cluster import Controller, Snapshot
+from ..state.cluster import ClusterState, Controller
 from .forecast import Forecast, forecast
 from .matching import can_get, wants
 from .turn import Reserve
 
 
 def forecast_with_handover(
-    cluster: Snapshot, program: Program, instead: Devices | None = None
+    cluster: ClusterState, program: Program, instead: Devices | None = None
 ) -> Forecast:
     """Forecast a workload that takes over the keyboards without which it could not start.
 
@@ -43,7 +43,7 @@ def forecast_with_handover(
 
 
 def handovers(
-    cluster: Snapshot, namespace: str, controllers: Sequence[Controller]
+    cluster: ClusterState, namespace: str, controllers: Sequence[Controller]
 ) -> list[Reserve]:
     """Return the steps that take the keyboards among some controllers from other namespaces."""
     return [
@@ -54,7 +54,7 @@ def handovers(
     ]
 
 
-def _may_move(cluster: Snapshot, keyboard: Controller, namespace: str) -> bool:
+def _may_move(cluster: ClusterState, keyboard: Controller, namespace: str) -> bool:
     """Return whether a namespace would get the input of a keyboard that is handed over to it.
 
     No command stops a claim that watches the keyboard. While a watcher of another namespace runs,
@@ -63,7 +63,7 @@ def _may_move(cluster: Snapshot, keyboard: Controller, namespace: str) -> bool:
     return all(claim.namespace == namespace for claim in cluster.watchers_of(keyboard))
 
 
-def releases(cluster: Snapshot, program: Program, instead: Devices) -> Iterator[Reserve | str]:
+def releases(cluster: ClusterState, program: Program, instead: Devices) -> Iterator[Reserve | str]:
     """Yield the steps that free the keyboards which a workload gives up, and notes on the others.
 
     `instead` is the `devices` field of the workload's next claim, and is empty for `use --undo`.
@@ -90,11 +90,11 @@ def releases(cluster: Snapshot, program: Program, instead: Devices) -> Iterator[
             yield Reserve(keyboard, "", namespace)
 
 
-def _uses(cluster: Snapshot, program: Program, keyboard: Controller) -> bool:
+def _uses(cluster: ClusterState, program: Program, keyboard: Controller) -> bool:
     """Return whether a workload has a keyboard, or is stopped or waiting and asks for it."""
     has = allocated_to(cluster, program)
     return keyboard in has if has else wants(cluster, program, keyboard)
 
 
-def _keyboards(cluster: Snapshot, controllers: Sequence[Controller]) -> list[Controller]:
+def _keyboards(cluster: ClusterState, controllers: Sequence[Controller]) -> list[Controller]:
     return [found for found in controllers if cluster.paired(found.name).is_keyboard]

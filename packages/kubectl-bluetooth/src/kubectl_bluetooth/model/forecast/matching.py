@@ -6,11 +6,11 @@ from ..claims.selector_mismatch import expressions, fits
 from ..kinds.claims import DeviceRequest, Devices, RequestOption
 from ..kinds.taints import Taint
 from ..programs.program import Program, our_claims
-from ..state.cluster import Controller, Snapshot, once_per_snapshot
+from ..state.cluster import ClusterState, Controller, once_per_state
 
 
-@once_per_snapshot
-def matching(cluster: Snapshot, option: RequestOption) -> list[Controller]:
+@once_per_state
+def matching(cluster: ClusterState, option: RequestOption) -> list[Controller]:
     """Return the controllers, free or not, that match the DeviceClass and selectors of a request.
 
     `option` is one alternative of the request.
@@ -21,7 +21,7 @@ def matching(cluster: Snapshot, option: RequestOption) -> list[Controller]:
     ]
 
 
-def can_get(cluster: Snapshot, devices: Devices, controller: Controller) -> bool:
+def can_get(cluster: ClusterState, devices: Devices, controller: Controller) -> bool:
     """Return whether a controller, once it is connected, would match any request of a claim.
 
     `devices` is the `devices` field of the claim.
@@ -32,7 +32,7 @@ def can_get(cluster: Snapshot, devices: Devices, controller: Controller) -> bool
     )
 
 
-def wants(cluster: Snapshot, program: Program, controller: Controller) -> bool:
+def wants(cluster: ClusterState, program: Program, controller: Controller) -> bool:
     """Return whether a workload's next pod asks for a controller, once that is connected."""
     if controller.is_kept_from(program.workload.namespace):
         return False
@@ -40,7 +40,7 @@ def wants(cluster: Snapshot, program: Program, controller: Controller) -> bool:
     return any(can_get(cluster, claim.devices, controller) for claim in claims)
 
 
-def may_be_ours(cluster: Snapshot, request: DeviceRequest) -> bool:
+def may_be_ours(cluster: ClusterState, request: DeviceRequest) -> bool:
     """Return whether a request is for this driver's devices, or names an unknown DeviceClass.
 
     A claim can also request the devices of other drivers.

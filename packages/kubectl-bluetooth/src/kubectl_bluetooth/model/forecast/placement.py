@@ -14,7 +14,7 @@ from ..kinds.pods import Pod, PodSpec
 from ..kinds.taints import Taint
 from ..programs.managers import source_of
 from ..programs.program import Program, allocated_to, our_claims, programs
-from ..state.cluster import Snapshot, once_per_snapshot
+from ..state.cluster import ClusterState, once_per_state
 from ..workloads import Workload
 
 HOSTNAME = "kubernetes.io/hostname"
@@ -23,7 +23,7 @@ _CORDON = Taint.parse({"key": f"{_OF_KUBERNETES}unschedulable", "effect": "NoSch
 _UNHEARD = (f"{_OF_KUBERNETES}not-ready", f"{_OF_KUBERNETES}unreachable")
 
 
-def possible_nodes(cluster: Snapshot, program: Program) -> list[str]:
+def possible_nodes(cluster: ClusterState, program: Program) -> list[str]:
     """Return the nodes with controllers to which the scheduler can send a workload's next pod."""
     # A pod that runs has a nodeName too, so only the nodeName of a pod template counts.
     if program.next_pod is not None and program.next_pod.spec.node_name:
@@ -33,7 +33,7 @@ def possible_nodes(cluster: Snapshot, program: Program) -> list[str]:
     return [node for node in nodes if not any(_obstacles(cluster, program, pod, node))]
 
 
-def nodes_of(cluster: Snapshot, program: Program) -> set[str]:
+def nodes_of(cluster: ClusterState, program: Program) -> set[str]:
     """Return the nodes on which a workload runs, or else the nodes on which it can start."""
     present = {pod.spec.node_name for pod in program.pods if pod.spec.node_name}
     # The web page reads no pods.
@@ -41,8 +41,8 @@ def nodes_of(cluster: Snapshot, program: Program) -> set[str]:
     return present or set(possible_nodes(cluster, program))
 
 
-@once_per_snapshot
-def neighbours(cluster: Snapshot, workload: Workload, node: str) -> list[Workload]:
+@once_per_state
+def neighbours(cluster: ClusterState, workload: Workload, node: str) -> list[Workload]:
     """Return the other workloads that run on a node, or wait for it, and have the same screen."""
     screen = cluster.screen_of(workload)
     return [
@@ -54,19 +54,19 @@ def neighbours(cluster: Snapshot, workload: Workload, node: str) -> list[Workloa
     ]
 
 
-def hostname_of(cluster: Snapshot, node: str) -> str:
+def hostname_of(cluster: ClusterState, node: str) -> str:
     """Return the value of a node's label kubernetes.io/hostname, or else the node's name."""
     labels = cluster.nodes[node].labels if node in cluster.nodes else {}
     return str(labels.get(HOSTNAME, node))
 
 
-def command_to_keep(cluster: Snapshot, workload: Workload, node: str) -> str:
+def command_to_keep(cluster: ClusterState, workload: Workload, node: str) -> str:
     """Return the command after which the pods of a workload run only on this node."""
     selector = {HOSTNAME: hostname_of(cluster, node)}
     return workload.patch_command({"spec": {"nodeSelector": selector}})
 
 
-def bypass(cluster: Snapshot, program: Program, spec: PodSpec) -> Finding | None:
+def bypass(cluster: ClusterState, program: Program, spec: PodSpec) -> Finding | None:
     """Return a problem if a pod names its node, so that the scheduler never allocates its claim.
 
     `spec` is the spec of a pod whose claim is not allocated, or of the workload's next pod.
@@ -87,14 +87,14 @@ def bypass(cluster: Snapshot, program: Program, spec: PodSpec) -> Finding | None
 
 
 def obstacle_on_all(
-    cluster: Snapshot, program: Program, pod: Pod, nodes: Collection[str]
+    cluster: ClusterState, program: Program, pod: Pod, nodes: Collection[str]
 ) -> Finding | None:
     """Return why a pod cannot run on the first node, if it can run on none of them."""
     found = [next(_obstacles(cluster, program, pod, node), None) for node in nodes]
     return found[0] if found and all(found) else None
 
 
-def _obstacles(cluster: Snapshot, program: Program, pod: Pod, name: str) -> Iterator[Finding]:
+def _obstacles(cluster: ClusterState, program: Program, pod: Pod, name: str) -> Iterator[Finding]:
     """Yield the reasons why a pod cannot run on a node.
 
     If the user may not read the Node, only the label kubernetes.io/hostname counts. The kubelet

@@ -17,7 +17,7 @@ from ..finding import Finding
 from ..kinds.claims import Devices
 from ..kinds.pods import Container, Pod, PodSpec
 from ..programs.program import Program
-from ..state.cluster import Snapshot
+from ..state.cluster import ClusterState
 from ..workloads import OWN_CLAIM, Workload
 
 # Amounts by the name of a resource in a quota, such as "requests.cpu".
@@ -40,7 +40,7 @@ class Budget:
     `instead` replaces the `devices` of the claim that `use` has added.
     """
 
-    def __init__(self, cluster: Snapshot, program: Program, instead: Devices | None) -> None:
+    def __init__(self, cluster: ClusterState, program: Program, instead: Devices | None) -> None:
         self._cluster = cluster
         self._workload = program.workload
         self._quotas = [
@@ -100,7 +100,7 @@ class Budget:
                 yield _of_claim(claim.devices)
 
 
-def is_queued(cluster: Snapshot, program: Program) -> bool:
+def is_queued(cluster: ClusterState, program: Program) -> bool:
     """Return whether a workload lacks a pod or a claim, as it does while a quota refuses them."""
     return bool(_lacking(cluster, program))
 
@@ -111,7 +111,7 @@ def amount(quantity: str) -> Fraction:
     return Fraction(found[1]) * _FACTORS.get(found[2], 1) if found else Fraction()
 
 
-def _lacking(cluster: Snapshot, program: Program) -> Usage:
+def _lacking(cluster: ClusterState, program: Program) -> Usage:
     """Return the usage of the pods and claims that Kubernetes has yet to create for a workload."""
     missing = range(len(program.pods), program.replicas)
     pods = [_of_next_pod(cluster, program.model_pod, None) for _ in missing]
@@ -124,7 +124,7 @@ def _lacking(cluster: Snapshot, program: Program) -> Usage:
     return _total([*pods, *(_of_claim(found.devices) for found in templates if found is not None)])
 
 
-def _of_next_pod(cluster: Snapshot, pod: Pod, instead: Devices | None) -> Usage:
+def _of_next_pod(cluster: ClusterState, pod: Pod, instead: Devices | None) -> Usage:
     """Return the usage of a pod, and of the claims that are generated for it."""
     claims = {
         entry.name: cluster.templates[key].devices

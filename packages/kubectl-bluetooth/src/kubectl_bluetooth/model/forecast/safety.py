@@ -13,7 +13,7 @@ from ..finding import Finding
 from ..kinds.autoscalers import Autoscaler
 from ..kinds.workloads import WorkloadObject
 from ..programs.managers import owner_of
-from ..state.cluster import Snapshot
+from ..state.cluster import ClusterState
 from ..workloads import Workload
 
 _POLICY = "persistentVolumeClaimRetentionPolicy"
@@ -41,7 +41,7 @@ class Refusal(NamedTuple):
 
 
 def refusal_to_scale(
-    cluster: Snapshot, replicas: Mapping[Workload, int], autoscalers: Sequence[Autoscaler] = ()
+    cluster: ClusterState, replicas: Mapping[Workload, int], autoscalers: Sequence[Autoscaler] = ()
 ) -> Refusal | None:
     """Return why some workloads must not get these numbers of replicas, or None if they may.
 
@@ -57,7 +57,7 @@ def refusal_to_scale(
 
 
 def _refusals(
-    cluster: Snapshot, workload: Workload, replicas: int, autoscalers: Sequence[Autoscaler]
+    cluster: ClusterState, workload: Workload, replicas: int, autoscalers: Sequence[Autoscaler]
 ) -> Iterator[Refusal]:
     item = cluster.workloads[workload]
     is_down = replicas < item.replicas
@@ -116,7 +116,7 @@ def _undone(workload: Workload, tool: str, remedy: str, command: str = "") -> Re
     return Refusal("undone", workload, Finding("problem", text, command))
 
 
-def loses_volumes(cluster: Snapshot, workload: Workload) -> bool:
+def loses_volumes(cluster: ClusterState, workload: Workload) -> bool:
     """Return whether scaling a workload down would delete PersistentVolumeClaims.
 
     With `persistentVolumeClaimRetentionPolicy.whenScaled: Delete`, Kubernetes deletes the
@@ -127,7 +127,7 @@ def loses_volumes(cluster: Snapshot, workload: Workload) -> bool:
     return item is not None and item.replicas > 0 and item.deletes_volumes_when_scaled
 
 
-def volume_loss(cluster: Snapshot, scaled_down: Iterable[Workload]) -> Finding | None:
+def volume_loss(cluster: ClusterState, scaled_down: Iterable[Workload]) -> Finding | None:
     """Return a problem and its remedy if one of these workloads must not be scaled down."""
     for workload in scaled_down:
         if loses_volumes(cluster, workload):

@@ -14,7 +14,7 @@ from ..kinds.claims import Devices, RequestOption
 from ..names import GROUP, address_of
 from ..programs.program import Program
 from ..programs.replacement import is_rolling
-from ..state.cluster import Controller, Snapshot
+from ..state.cluster import ClusterState, Controller
 from ..workloads import Workload
 from .matching import matching, may_be_ours, untolerated
 from .safety import refusal_to_scale
@@ -24,7 +24,7 @@ RECREATE = """--patch='{"spec":{"strategy":{"type":"Recreate","rollingUpdate":nu
 
 
 def find_unmatched_request(
-    cluster: Snapshot, namespace: str, devices: Devices, suspects: Sequence[Controller] = ()
+    cluster: ClusterState, namespace: str, devices: Devices, suspects: Sequence[Controller] = ()
 ) -> Finding | None:
     """Return a finding for the first request of a claim that matches no controller at all.
 
@@ -41,7 +41,7 @@ def find_unmatched_request(
     return None
 
 
-def _named_in(cluster: Snapshot, devices: Devices) -> list[Controller]:
+def _named_in(cluster: ClusterState, devices: Devices) -> list[Controller]:
     """Return the controllers that the requests of a claim select by their name or address."""
     return [
         controller
@@ -58,7 +58,7 @@ def _without_class(name: str) -> Finding:
 
 
 def shortage(
-    cluster: Snapshot, workload: Workload, devices: Devices, ending: Collection[str] = ()
+    cluster: ClusterState, workload: Workload, devices: Devices, ending: Collection[str] = ()
 ) -> Finding | None:
     """Return a finding that explains why a claim cannot be allocated, or None if no cause is found.
 
@@ -73,7 +73,7 @@ def shortage(
 
 
 def _shortage(
-    cluster: Snapshot, workload: Workload, option: RequestOption, ending: Collection[str]
+    cluster: ClusterState, workload: Workload, option: RequestOption, ending: Collection[str]
 ) -> Finding | None:
     """Return why one alternative of a request cannot get enough controllers, or None if it can."""
     if (name := option.device_class) not in cluster.classes:
@@ -100,7 +100,7 @@ def _shortage(
 
 
 def _obstacle(
-    cluster: Snapshot,
+    cluster: ClusterState,
     workload: Workload,
     controller: Controller,
     option: RequestOption,
@@ -128,7 +128,7 @@ def _obstacle(
     )
 
 
-def _in_use(cluster: Snapshot, workload: Workload, controller: Controller) -> Finding:
+def _in_use(cluster: ClusterState, workload: Workload, controller: Controller) -> Finding:
     """Return a finding that says who is using a controller, and what the user can do about it."""
     pods = cluster.users(controller.claim)
     if not pods:
@@ -158,7 +158,7 @@ def _in_use(cluster: Snapshot, workload: Workload, controller: Controller) -> Fi
 
 
 def too_many_replicas(
-    cluster: Snapshot, workload: Workload, replicas: int, possible: int
+    cluster: ClusterState, workload: Workload, replicas: int, possible: int
 ) -> Finding:
     """Return the problem that only `possible` replicas of a workload can get controllers."""
     text = (
@@ -171,7 +171,7 @@ def too_many_replicas(
     return Finding("problem", f"{text}, so reduce the replicas:", command)
 
 
-def advice_without_missing(cluster: Snapshot, program: Program) -> list[str]:
+def advice_without_missing(cluster: ClusterState, program: Program) -> list[str]:
     """Return the lines with the `use` command that names only the usable controllers of a workload.
 
     The result is empty if all named controllers are usable, or if no controller would be left.

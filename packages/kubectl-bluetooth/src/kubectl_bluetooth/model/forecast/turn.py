@@ -12,7 +12,7 @@ from ..finding import Finding
 from ..kinds.autoscalers import Autoscaler
 from ..programs.managers import manager_of, options_to_last
 from ..programs.program import Program, allocated_to, program_of
-from ..state.cluster import Controller, Snapshot
+from ..state.cluster import ClusterState, Controller
 from ..state.holders import claims_of_pods, is_being_released, keepers_of
 from ..workloads import Workload
 from .forecast import Forecast, Outcome
@@ -162,7 +162,7 @@ def stopped_by(moves: Sequence[Move]) -> list[Workload]:
 
 
 def refusal_of(
-    cluster: Snapshot, moves: Sequence[Move], autoscalers: Sequence[Autoscaler] = ()
+    cluster: ClusterState, moves: Sequence[Move], autoscalers: Sequence[Autoscaler] = ()
 ) -> Refusal | None:
     """Return why some steps are not safe, or would not last, or else None."""
     starts = {move.workload: move.replicas for move in moves if isinstance(move, Start)}
@@ -173,7 +173,7 @@ def refusal_of(
 
 
 def refusal(
-    cluster: Snapshot, turn: Turn, autoscalers: Sequence[Autoscaler] = ()
+    cluster: ClusterState, turn: Turn, autoscalers: Sequence[Autoscaler] = ()
 ) -> Refusal | None:
     """Return why a turn is not safe, or would not give the workload its controllers, or None.
 
@@ -191,7 +191,11 @@ def refusal(
 
 
 def to_play(
-    cluster: Snapshot, found: Forecast, *, may_patch: bool = True, spared: Collection[Workload] = ()
+    cluster: ClusterState,
+    found: Forecast,
+    *,
+    may_patch: bool = True,
+    spared: Collection[Workload] = (),
 ) -> Turn:
     """Return the steps that give a workload its best controllers, whoever has them now.
 
@@ -218,7 +222,7 @@ def to_play(
     return replace(turn, left_out=list(_left_out(cluster, found, turn)), left_running=left_running)
 
 
-def _left_out(cluster: Snapshot, found: Forecast, turn: Turn) -> Iterator[LeftOut]:
+def _left_out(cluster: ClusterState, found: Forecast, turn: Turn) -> Iterator[LeftOut]:
     """Yield the controllers that suit a workload, and that the steps leave with others.
 
     Nobody misses a controller that is switched on in another room.
@@ -235,12 +239,12 @@ def _left_out(cluster: Snapshot, found: Forecast, turn: Turn) -> Iterator[LeftOu
             yield LeftOut(controller, holders)
 
 
-def to_restart(cluster: Snapshot, found: Forecast, *, may_patch: bool = True) -> Turn:
+def to_restart(cluster: ClusterState, found: Forecast, *, may_patch: bool = True) -> Turn:
     """Return the steps that restart a workload, and keep waiting workloads from its controllers."""
     return _turn(cluster, found, found.alone, restarts=True, may_patch=may_patch)
 
 
-def to_stop_rivals(cluster: Snapshot, found: Forecast) -> Turn:
+def to_stop_rivals(cluster: ClusterState, found: Forecast) -> Turn:
     """Return the steps that stop the waiting workloads, before something else replaces the pods."""
     workload = found.program.workload
     if not found.has:
@@ -266,7 +270,7 @@ def to_go_back(turn: Turn) -> list[Move]:
 
 
 def _turn(
-    cluster: Snapshot,
+    cluster: ClusterState,
     found: Forecast,
     outcome: Outcome,
     neighbours: Sequence[Workload] = (),
@@ -322,7 +326,7 @@ def _is_released_by_restart(program: Program) -> bool:
     return program.can_restart and not any(entry.claim for entry in program.model_pod.spec.claims)
 
 
-def still_busy(cluster: Snapshot, wait: Wait) -> Iterator[str]:
+def still_busy(cluster: ClusterState, wait: Wait) -> Iterator[str]:
     """Yield the reasons, without a full stop, why a `Wait` is not over.
 
     Kubernetes releases a claim shortly after its pod has ended. A pod that is scheduled in between
@@ -340,7 +344,7 @@ def still_busy(cluster: Snapshot, wait: Wait) -> Iterator[str]:
             yield f"A pod of {workload} has not ended"
 
 
-def revived(cluster: Snapshot, wait: Wait) -> list[Workload]:
+def revived(cluster: ClusterState, wait: Wait) -> list[Workload]:
     """Return the stopped workloads that something has started again, so that a wait is in vain."""
     return [
         workload
@@ -349,7 +353,7 @@ def revived(cluster: Snapshot, wait: Wait) -> list[Workload]:
     ]
 
 
-def notes(cluster: Snapshot, turn: Turn) -> Iterator[str]:
+def notes(cluster: ClusterState, turn: Turn) -> Iterator[str]:
     """Yield what the user should know before the steps, such as a tool that undoes them."""
     yield from map(str, turn.lost_guests)
     nodes = list(turn.outcome.by_node)
@@ -361,7 +365,7 @@ def notes(cluster: Snapshot, turn: Turn) -> Iterator[str]:
     yield from notes_on_tools(cluster, turn.scaled)
 
 
-def notes_on_tools(cluster: Snapshot, scaled: Sequence[Workload]) -> Iterator[str]:
+def notes_on_tools(cluster: ClusterState, scaled: Sequence[Workload]) -> Iterator[str]:
     """Yield a note for each tool that can undo a change to the replicas of some workloads."""
     by_tool: dict[str, list[str]] = {}
     for workload in scaled:
@@ -381,7 +385,7 @@ def restart_command(program: Program) -> str:
     return " ".join((program.workload.restart, *options))
 
 
-def advice(cluster: Snapshot, found: Forecast, *, is_for_sleep: bool = False) -> str:
+def advice(cluster: ClusterState, found: Forecast, *, is_for_sleep: bool = False) -> str:
     """Return the command that restarts a workload without losing a controller; empty if none does.
 
     `is_for_sleep` says that the user cannot play with the controllers that are on.

@@ -16,7 +16,7 @@ from ..kinds.metadata import Object
 from ..kinds.pods import ClaimEntry, Container, Pod
 from ..kinds.workloads import WorkloadObject
 from ..names import GROUP
-from ..state.cluster import Controller, Snapshot, once_per_snapshot
+from ..state.cluster import ClusterState, Controller, once_per_state
 from ..state.holders import pod_names
 from ..workloads import CLAIM_ANNOTATION, CONTAINER_ANNOTATION, LABEL, OWN_CLAIM, Workload
 from . import replacement
@@ -137,8 +137,8 @@ class Program:
         return name if any(container.name == name for container in containers) else ""
 
 
-@once_per_snapshot
-def programs(cluster: Snapshot) -> list[Program]:
+@once_per_state
+def programs(cluster: ClusterState) -> list[Program]:
     """Group a cluster's pods and claim templates by workload, and return one Program for each.
 
     Workloads that use no controller are included. Pods that have ended or are being deleted are
@@ -166,7 +166,7 @@ def programs(cluster: Snapshot) -> list[Program]:
     ]
 
 
-def program_of(cluster: Snapshot, workload: Workload) -> Program:
+def program_of(cluster: ClusterState, workload: Workload) -> Program:
     """Collect the Kubernetes object, the pods and the claim templates of one workload.
 
     The result contains none of these if the workload and its pods were deleted.
@@ -223,7 +223,7 @@ def _with_annotated_claim(pod: Pod) -> Object:
     }
 
 
-def our_claims(cluster: Snapshot, pod: Pod) -> Iterator[PodClaim]:
+def our_claims(cluster: ClusterState, pod: Pod) -> Iterator[PodClaim]:
     """Yield the claims of a pod that ask for devices of this driver."""
     for entry, key in pod.claims():
         claim = cluster.claims.get(key)
@@ -238,8 +238,8 @@ def our_claims(cluster: Snapshot, pod: Pod) -> Iterator[PodClaim]:
             yield PodClaim(entry, source.devices, claim)
 
 
-@once_per_snapshot
-def allocated_to(cluster: Snapshot, program: Program) -> list[Controller]:
+@once_per_state
+def allocated_to(cluster: ClusterState, program: Program) -> list[Controller]:
     """Return the Bluetooth devices that the scheduler has allocated to the pods of a workload.
 
     If `cluster` lacks pods, as in the web page, the pod names in the status of the claims and of
@@ -257,13 +257,13 @@ def allocated_to(cluster: Snapshot, program: Program) -> list[Controller]:
     )
 
 
-def has_discovery(cluster: Snapshot, devices: Devices, word: str) -> bool:
+def has_discovery(cluster: ClusterState, devices: Devices, word: str) -> bool:
     """Return whether the parameter `discovery` of a claim or of its DeviceClasses lists a word."""
     of_classes = (block for found in cluster.classes_of(devices) for block in found.config)
     return any(word in block.discovery for block in (*devices.config, *of_classes))
 
 
-def is_for_media_bus(cluster: Snapshot, claim: PodClaim) -> bool:
+def is_for_media_bus(cluster: ClusterState, claim: PodClaim) -> bool:
     """Return whether a claim is for Bluetooth audio, through the media bus of a radio.
 
     Unlike a claim for a controller, such a claim provides no device files.

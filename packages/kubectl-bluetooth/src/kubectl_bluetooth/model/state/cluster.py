@@ -36,16 +36,18 @@ _Arguments = ParamSpec("_Arguments")
 _Result = TypeVar("_Result")
 
 
-def once_per_snapshot(
-    function: Callable[Concatenate[Snapshot, _Arguments], _Result],
-) -> Callable[Concatenate[Snapshot, _Arguments], _Result]:
-    """Keep the results of a pure function for as long as the snapshot, its first argument, exists.
+def once_per_state(
+    function: Callable[Concatenate[ClusterState, _Arguments], _Result],
+) -> Callable[Concatenate[ClusterState, _Arguments], _Result]:
+    """Keep the results of a pure function for as long as the state, its first argument, exists.
 
     The other arguments have to be hashable, and no caller may change the result.
     """
 
     @wraps(function)
-    def cached(cluster: Snapshot, /, *args: _Arguments.args, **named: _Arguments.kwargs) -> _Result:
+    def cached(
+        cluster: ClusterState, /, *args: _Arguments.args, **named: _Arguments.kwargs
+    ) -> _Result:
         key = (function, args, *named.items())
         if key not in cluster.results:
             cluster.results[key] = function(cluster, *args, **named)
@@ -100,7 +102,7 @@ class Controller:
 
 
 @dataclass(frozen=True)
-class Snapshot:
+class ClusterState:
     """The pods, claims and other Kubernetes objects of a cluster, as they were read at one time.
 
     They are examined to find out whether workloads have received their Bluetooth controllers.
@@ -133,7 +135,7 @@ class Snapshot:
     # Whether an admission policy keeps claims from the devices of other namespaces. None if that is
     # unknown, or if no device is reserved.
     has_reservation_policy: bool | None = None
-    # The cache of `once_per_snapshot`. A copy of the snapshot begins with an empty cache.
+    # The cache of `once_per_state`. A copy of the state begins with an empty cache.
     results: dict[object, Any] = field(default_factory=dict, init=False, repr=False, compare=False)
 
     @classmethod
@@ -145,7 +147,7 @@ class Snapshot:
         is_partial: bool = False,
         fixed: Collection[Workload] = (),
         has_reservation_policy: bool | None = None,
-    ) -> Snapshot:
+    ) -> ClusterState:
         """Parse objects of any kinds. `unreadable` names the kinds that the user may not read.
 
         Each object needs its field `kind`. kubectl adds that field to the items of a list, but the
@@ -265,7 +267,7 @@ class Snapshot:
         # The API server lists the events of a pod in the order of their creation.
         return sorted(own, key=lambda event: event.time)[::-1]
 
-    def with_workload(self, item: Object) -> Snapshot:
+    def with_workload(self, item: Object) -> ClusterState:
         """Return a copy of this cluster with a workload, which the user may get but not list."""
         parsed = WorkloadObject.parse(item)
         return replace(self, workloads={parsed.workload: parsed, **self.workloads})

@@ -8,10 +8,12 @@ from __future__ import annotations
 
 from ..kinds.claims import Claim
 from ..workloads import Workload
-from .cluster import Controller, Snapshot, once_per_snapshot
+from .cluster import ClusterState, Controller, once_per_state
 
 
-def keepers_of(cluster: Snapshot, controller: Controller, own: Workload) -> set[Workload] | None:
+def keepers_of(
+    cluster: ClusterState, controller: Controller, own: Workload
+) -> set[Workload] | None:
     """Return the workloads that keep a claimed controller, or None if they are not known.
 
     A workload keeps the controller if its pod goes on running, or is about to be replaced.
@@ -28,19 +30,19 @@ def keepers_of(cluster: Snapshot, controller: Controller, own: Workload) -> set[
     return {user for user in users if user == own or _has_replicas(cluster, user)}
 
 
-@once_per_snapshot
-def _keepers_of_claim(cluster: Snapshot, claim: str) -> list[Workload]:
+@once_per_state
+def _keepers_of_claim(cluster: ClusterState, claim: str) -> list[Workload]:
     pods = cluster.users(claim)
     return [pod.workload for pod in pods if pod.is_live or _has_replicas(cluster, pod.workload)]
 
 
-@once_per_snapshot
-def _workloads_of_pod(cluster: Snapshot, pod: str) -> list[Workload]:
+@once_per_state
+def _workloads_of_pod(cluster: ClusterState, pod: str) -> list[Workload]:
     """Return the workloads that can have a pod with this namespace/name."""
     return [workload for workload in cluster.workloads if workload.has_pod(pod)]
 
 
-def is_being_released(cluster: Snapshot, controller: Controller) -> bool:
+def is_being_released(cluster: ClusterState, controller: Controller) -> bool:
     """Return whether a controller is still allocated, although all its pods are ending."""
     if controller.claim not in cluster.claims:
         return False
@@ -53,8 +55,8 @@ def is_being_released(cluster: Snapshot, controller: Controller) -> bool:
     return is_for_pods and not any(pod.is_live for pod in cluster.users(controller.claim))
 
 
-@once_per_snapshot
-def claims_of_pods(cluster: Snapshot, workload: Workload) -> list[Claim]:
+@once_per_state
+def claims_of_pods(cluster: ClusterState, workload: Workload) -> list[Claim]:
     """Return the claims that the pods of a workload own or use, judging by the pods' names."""
     found = []
     for claim in cluster.claims.values():
@@ -64,16 +66,16 @@ def claims_of_pods(cluster: Snapshot, workload: Workload) -> list[Claim]:
     return found
 
 
-def has_waiting_claim(cluster: Snapshot, workload: Workload) -> bool:
+def has_waiting_claim(cluster: ClusterState, workload: Workload) -> bool:
     """Return whether the web page can see a claim of a workload that waits for controllers."""
     claims = claims_of_pods(cluster, workload) if cluster.is_partial else []
     return any(not claim.is_allocated and cluster.is_ours(claim.devices) for claim in claims)
 
 
-def _has_replicas(cluster: Snapshot, workload: Workload) -> bool:
+def _has_replicas(cluster: ClusterState, workload: Workload) -> bool:
     return workload in cluster.workloads and cluster.workloads[workload].replicas > 0
 
 
-def pod_names(cluster: Snapshot, controller: Controller) -> list[str]:
+def pod_names(cluster: ClusterState, controller: Controller) -> list[str]:
     """Return the pods of a controller as namespace/name, without reading any pod."""
     return cluster.user_names(controller.claim) or list(cluster.paired(controller.name).pods)

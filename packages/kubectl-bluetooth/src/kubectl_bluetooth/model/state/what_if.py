@@ -12,13 +12,13 @@ from ..kinds.slices import Device
 from ..kinds.taints import Taint
 from ..names import GROUP
 from ..workloads import SCREEN, Workload
-from .cluster import Snapshot, once_per_snapshot
+from .cluster import ClusterState, once_per_state
 
 _NO_INPUT_NODE = f"{GROUP}/no-input-node"
 
 
-@once_per_snapshot
-def switched_on(cluster: Snapshot) -> Snapshot:
+@once_per_state
+def switched_on(cluster: ClusterState) -> ClusterState:
     """Return a copy of the cluster as it would be if the user switched all controllers on.
 
     Unlike `all_connected`, the copy also lacks the taints of a controller that is off.
@@ -31,8 +31,8 @@ def switched_on(cluster: Snapshot) -> Snapshot:
     return _with_devices(all_connected(cluster), without_taints)
 
 
-@once_per_snapshot
-def all_connected(cluster: Snapshot) -> Snapshot:
+@once_per_state
+def all_connected(cluster: ClusterState) -> ClusterState:
     """Return a copy of the cluster in which every Bluetooth device is marked as connected.
 
     The copy shows whether a claim would match if the user switched the controllers on.
@@ -40,7 +40,9 @@ def all_connected(cluster: Snapshot) -> Snapshot:
     return with_attribute(cluster, "connected", True)
 
 
-def with_attribute(cluster: Snapshot, name: str, value: object, device: str = "") -> Snapshot:
+def with_attribute(
+    cluster: ClusterState, name: str, value: object, device: str = ""
+) -> ClusterState:
     """Return a copy of the cluster in which a device's attribute `name` is set to `value`.
 
     If `device` is empty, the attribute is set on every device.
@@ -54,7 +56,7 @@ def with_attribute(cluster: Snapshot, name: str, value: object, device: str = ""
     return _with_devices(cluster, changed)
 
 
-def with_connected(cluster: Snapshot, name: str) -> Snapshot:
+def with_connected(cluster: ClusterState, name: str) -> ClusterState:
     """Return a copy of the cluster as it would be if the user switched one controller on.
 
     The operator then lists the controller before those that are off.
@@ -68,7 +70,9 @@ def with_connected(cluster: Snapshot, name: str) -> Snapshot:
     return _with_lists(changed, lambda devices: sorted(devices, key=rank))
 
 
-def with_reservations(cluster: Snapshot, names: Collection[str], namespace: str) -> Snapshot:
+def with_reservations(
+    cluster: ClusterState, names: Collection[str], namespace: str
+) -> ClusterState:
     """Return a copy of the cluster whose slices reserve these devices for a namespace."""
 
     def reserved(device: Device) -> Device:
@@ -79,7 +83,7 @@ def with_reservations(cluster: Snapshot, names: Collection[str], namespace: str)
     return _with_devices(cluster, reserved)
 
 
-def without_sharing(cluster: Snapshot, names: Collection[str]) -> Snapshot:
+def without_sharing(cluster: ClusterState, names: Collection[str]) -> ClusterState:
     """Return a copy of the cluster in which these keyboards of the node belong to pods."""
 
     def for_pods(device: Device) -> Device:
@@ -96,17 +100,17 @@ def without_sharing(cluster: Snapshot, names: Collection[str]) -> Snapshot:
     return replace(_with_devices(cluster, for_pods), peripherals=peripherals)
 
 
-def without_device(cluster: Snapshot, name: str) -> Snapshot:
+def without_device(cluster: ClusterState, name: str) -> ClusterState:
     """Return a copy of the cluster whose ResourceSlices do not list a device."""
     return _with_lists(cluster, lambda devices: (found for found in devices if found.name != name))
 
 
-def on_node(cluster: Snapshot, node: str) -> Snapshot:
+def on_node(cluster: ClusterState, node: str) -> ClusterState:
     """Return a copy of the cluster that has only the controllers of one node."""
     return replace(cluster, slices=[listed for listed in cluster.slices if listed.node == node])
 
 
-def with_screens(cluster: Snapshot, screens: Mapping[Workload, str]) -> Snapshot:
+def with_screens(cluster: ClusterState, screens: Mapping[Workload, str]) -> ClusterState:
     """Return a copy of the cluster in which some workloads are on these screens."""
     workloads = dict(cluster.workloads)
     for workload, screen in screens.items():
@@ -116,14 +120,14 @@ def with_screens(cluster: Snapshot, screens: Mapping[Workload, str]) -> Snapshot
     return replace(cluster, workloads=workloads)
 
 
-def _with_devices(cluster: Snapshot, changed: Callable[[Device], Device]) -> Snapshot:
+def _with_devices(cluster: ClusterState, changed: Callable[[Device], Device]) -> ClusterState:
     """Return a copy of the cluster in which a function has changed each device."""
     return _with_lists(cluster, lambda devices: map(changed, devices))
 
 
 def _with_lists(
-    cluster: Snapshot, changed: Callable[[Sequence[Device]], Iterable[Device]]
-) -> Snapshot:
+    cluster: ClusterState, changed: Callable[[Sequence[Device]], Iterable[Device]]
+) -> ClusterState:
     """Return a copy of the cluster in which a function has changed each slice's devices."""
     slices = [listed._replace(devices=tuple(changed(listed.devices))) for listed in cluster.slices]
     return replace(cluster, slices=slices)

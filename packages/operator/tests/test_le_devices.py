@@ -12,9 +12,9 @@ from bluetooth_operator.act.bluez.le_commands import LeCommands
 from bluetooth_operator.names import HID_OVER_GATT
 from bluetooth_operator.observe.le_faults import LeFaultWatch
 from bluetooth_operator.plan.actions import Disconnect, Reset, SetPowered
-from bluetooth_operator.plan.controllers.le_kernel_entries import LeDevice, le_devices
 from bluetooth_operator.plan.radios.restart_pending_condition import pending
 from bluetooth_operator.plan.usage.devices_delaying_restart import devices_in_use
+from bluetooth_operator.plan.usage.le_kernel_entries import LeDevice, le_devices
 from bluetooth_operator.plan.usage.le_repairs import le_repairs
 from bluetooth_operator.settings.defaults import Timing
 from bluetooth_operator.settings.validation import check

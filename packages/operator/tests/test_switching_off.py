@@ -10,10 +10,11 @@ from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.observe.releases import Releases
 from bluetooth_operator.plan.actions import Call, SwitchOff
 from bluetooth_operator.plan.claims.relay_state import desired_state
-from bluetooth_operator.plan.controllers.le_kernel_entries import le_devices
-from bluetooth_operator.plan.controllers.switching_off import PAUSE, switching_off
+from bluetooth_operator.plan.claims.switching_off import switching_off
+from bluetooth_operator.plan.controllers.connected_condition import PAUSE
 from bluetooth_operator.plan.plan import plan
 from bluetooth_operator.plan.usage.connecting import connections
+from bluetooth_operator.plan.usage.le_kernel_entries import le_devices
 from bluetooth_operator.settings.validation import Settings, check
 from bluetooth_operator.world import Preparation, SwitchedOff
 from bluezclient import Reason

@@ -8,7 +8,7 @@ import asyncio
 import pytest
 import pytest_asyncio
 from bluetooth_operator.kinds.resources import PAIRINGREQUESTS, PERIPHERALS
-from bluetooth_operator.plan.controllers.switching_off import PAUSE
+from bluetooth_operator.plan.controllers.connected_condition import PAUSE
 
 from harness import waiting
 from harness.bluetooth.controllers import DualSense, Remote

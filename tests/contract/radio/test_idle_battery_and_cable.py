@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from bluetooth_operator.kinds.resources import ADAPTERS, PAIRINGREQUESTS, PERIPHERALS
-from bluetooth_operator.plan.controllers.switching_off import PAUSE
+from bluetooth_operator.plan.controllers.connected_condition import PAUSE
 from draplugin.kube import PODS
 
 from harness.bluetooth import inputs

@@ -29,7 +29,7 @@ async def set_blocked(bluez: Client, storage: BondStorage, action: SetBlocked) -
     elif action.blocked:
         # bluetoothd can crash if the device is blocked while it is connected. Disconnect also keeps
         # the kernel from connecting an untrusted device again (BlueZ src/device.c, dev_disconnect).
-        # For a bond that was loaded while the radio was off, `plan.controllers.le_kernel_entries`
+        # For a bond that was loaded while the radio was off, `plan.usage.le_kernel_entries`
         # does that instead. The device has to be blocked even if the next two calls fail.
         with suppress(BluezError):
             await bluez.set_trusted(address, False, adapter=adapter)

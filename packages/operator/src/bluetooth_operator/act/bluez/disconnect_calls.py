@@ -1,6 +1,6 @@
 """Disconnects a device that is idle or that a user wants off, and remembers when and why.
 
-`plan.controllers.switching_off` decides which devices these are.
+`plan.claims.switching_off` decides which devices these are.
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 
 The operator has no Linux capabilities, so it sends each management command to the helper's socket,
 and the helper passes it to the kernel. BlueZ's doc/mgmt-protocol.rst defines the commands, and
-`plan.controllers.le_kernel_entries` explains why they are needed. The helper also closes a radio
+`plan.usage.le_kernel_entries` explains why they are needed. The helper also closes a radio
 that has stopped answering.
 """
 
@@ -19,7 +19,7 @@ from pathlib import Path
 from bluezclient import Address
 from draplugin.kube import Backoff
 
-from ...plan.controllers.le_kernel_entries import LeDevice
+from ...plan.usage.le_kernel_entries import LeDevice
 
 _log = logging.getLogger(__name__)
 

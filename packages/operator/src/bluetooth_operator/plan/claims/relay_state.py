@@ -27,7 +27,6 @@ from ..controllers.cable import may_use_cable
 from ..controllers.controller import Controller, controllers
 from ..controllers.descriptions import description_of, input_kind_of
 from ..controllers.snapshots import snapshots_of
-from ..controllers.switching_off import idle_timeout
 from ..controllers.trust import restrictions_of
 from ..controllers.wake_press import gets_wake_press, is_awake
 from .device_limit import relayed_devices
@@ -35,6 +34,7 @@ from .loans import loan_of
 from .player_groups import disconnected_by, player_groups
 from .player_requests import wanted_seat
 from .readers import may_forward
+from .switching_off import idle_timeout
 from .vacant_mirrors import vacant_peripherals
 
 

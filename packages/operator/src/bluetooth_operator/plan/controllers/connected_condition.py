@@ -6,14 +6,16 @@ from bluezclient import Reason
 
 from ...kinds.conditions import Condition, condition, seconds
 from ...kinds.reasons import Reason as OwnReason
-from ...world import World
+from ...world import SwitchedOff, World
 from ..radio_ownership import local_radios
 from .battery import last_battery
 from .cable import usb_cable_message
 from .controller import Controller, is_on_cable
 from .stability import drop_message, flapping_advice, is_flapping
-from .switching_off import is_paused, last_switch_off
 
+# For this many seconds after the operator has switched a device off, the node does not connect it
+# again. Some devices look for their host for a while before they switch off.
+PAUSE = 60.0
 _MESSAGES = {
     Reason.CONNECTED: "The device is connected.",
     Reason.NEVER_CONNECTED: "The device has not connected yet. Switch it on.",
@@ -136,7 +138,7 @@ def _empty_battery_message(world: World, controller: Controller, reason: Reason)
 
 def _switched_off(world: World, controller: Controller) -> str:
     """Return the message for a device that was disconnected as idle or on request, or ""."""
-    switched_off = last_switch_off(world, controller)
+    switched_off = _last_switch_off(world, controller)
     device = controller.device
     if switched_off is None or device is None:
         return ""
@@ -146,5 +148,29 @@ def _switched_off(world: World, controller: Controller) -> str:
         else "on request"
     )
     needs_node = device.reconnect_mode == "host" or device.class_of_device is None
-    press = "In a minute, press" if needs_node and is_paused(world, controller) else "Press"
+    press = (
+        "In a minute, press" if needs_node and was_just_switched_off(world, controller) else "Press"
+    )
     return f"The operator has disconnected the device {cause}. {press} a button to connect it."
+
+
+def was_just_switched_off(world: World, controller: Controller) -> bool:
+    """Return whether the operator has disconnected a controller within the last `PAUSE` seconds."""
+    switched_off = world.switched_off.get(controller.address)
+    return (
+        switched_off is not None
+        and world.has_reached(switched_off.at)
+        and not world.has_reached(switched_off.at + PAUSE)
+    )
+
+
+def _last_switch_off(world: World, controller: Controller) -> SwitchedOff | None:
+    """Return when and why the operator disconnected a controller as idle or on a user's request.
+
+    The result is None if the controller's last connection ended in any other way.
+    """
+    switched_off = world.switched_off.get(controller.address)
+    link = world.bluez.links.get((controller.adapter, controller.address))
+    if switched_off is None or link is None or link.reason is not Reason.DISCONNECTED_BY_REQUEST:
+        return None
+    return switched_off if abs(link.since - switched_off.at) < PAUSE else None

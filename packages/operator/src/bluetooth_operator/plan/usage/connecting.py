@@ -15,9 +15,9 @@ from bluezclient import Address, Device, classify
 from ...world import World
 from ..actions import Call, Reconnect
 from ..claims.loans import is_used_by_pod
+from ..claims.switching_off import is_paused
 from ..controllers.controller import controllers
 from ..controllers.missing_input_node import reconnect_at
-from ..controllers.switching_off import is_paused
 from ..controllers.trust import is_untrusted
 from ..controllers.unpairing import is_being_unpaired
 from ..radio_ownership import local_radios

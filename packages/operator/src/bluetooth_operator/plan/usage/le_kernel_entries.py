@@ -19,14 +19,14 @@ from bluezclient import Address, Device
 from ...names import HID_OVER_GATT
 from ...settings.defaults import Timing, resolves_addresses
 from ...world import World
+from ..claims.switching_off import is_paused
+from ..controllers.controller import controllers
+from ..controllers.descriptions import is_gamepad
+from ..controllers.le_connection_interval import timing_of
+from ..controllers.trust import is_untrusted
+from ..controllers.unpairing import is_being_unpaired
 from ..keys.host_bonds import host_bonds
 from ..radio_ownership import local_radios
-from .controller import controllers
-from .descriptions import is_gamepad
-from .le_connection_interval import timing_of
-from .switching_off import is_paused
-from .trust import is_untrusted
-from .unpairing import is_being_unpaired
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,21 +15,19 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bluezclient import Address, Reason
+from bluezclient import Address
 
 from ... import names
 from ...kinds.conditions import seconds
-from ...world import SwitchedOff, World
+from ...world import World
 from ..actions import SwitchOff
-from ..claims.loans import loan_of
-from ..claims.releases import is_claimed, released_at
-from ..claims.tolerations import survives_disconnection
-from .controller import Controller, controllers, is_connected, is_on_cable
-from .descriptions import is_gamepad
+from ..controllers.connected_condition import was_just_switched_off
+from ..controllers.controller import Controller, controllers, is_connected, is_on_cable
+from ..controllers.descriptions import is_gamepad
+from .loans import loan_of
+from .releases import is_claimed, released_at
+from .tolerations import survives_disconnection
 
-# For this many seconds after such a disconnection, the node does not connect the device again. Some
-# devices look for their host for a while before they switch off.
-PAUSE = 60.0
 # After this many seconds without a press, the relay also gives a gamepad's player to another one.
 DEFAULT_TIMEOUT = 3600
 
@@ -166,23 +164,6 @@ def is_paused(world: World, controller: Controller) -> bool:
 
     The pause begins as soon as the disconnection is due, and ends `PAUSE` seconds after it.
     """
-    switched_off = world.switched_off.get(controller.address)
-    if (
-        switched_off is not None
-        and world.has_reached(switched_off.at)
-        and not world.has_reached(switched_off.at + PAUSE)
-    ):
+    if was_just_switched_off(world, controller):
         return True
     return _is_requested(world, controller) or is_idle(world, controller)
-
-
-def last_switch_off(world: World, controller: Controller) -> SwitchedOff | None:
-    """Return when and why the operator disconnected a controller as idle or on a user's request.
-
-    The result is None if the controller's last connection ended in any other way.
-    """
-    switched_off = world.switched_off.get(controller.address)
-    link = world.bluez.links.get((controller.adapter, controller.address))
-    if switched_off is None or link is None or link.reason is not Reason.DISCONNECTED_BY_REQUEST:
-        return None
-    return switched_off if abs(link.since - switched_off.at) < PAUSE else None

@@ -171,6 +171,9 @@ class _MemoryKubectl(Kubectl):
         verb, *words = (part for word in named for part in word.split("/"))
         flags = dict(word.split("=", 1) for word in arguments if "=" in word)
         match verb, words:
+            case "get", [] if "--raw" in flags:
+                plural = flags["--raw"].partition("?")[0].rpartition("/")[2]
+                return json.dumps({"items": self._find(plural, "")})
             case "get", [resources]:
                 name = flags.get("--field-selector", "").partition("metadata.name=")[2]
                 return json.dumps({"items": self._find(resources, name)})

@@ -84,5 +84,11 @@ def _texts(
         case ast.JoinedStr(parts):
             return ["".join(pieces) for pieces in product(*map(texts, parts))]
         case ast.Name() if name in assigned:
-            return [text for value in assigned[name] for text in texts(value)]
+            # An assignment can use the earlier value of its own variable.
+            values_of = assigned[name]
+            return [
+                text
+                for index, value in enumerate(values_of)
+                for text in _texts({**assigned, name: values_of[:index]}, values, value)
+            ]
     return [f"{{{name}}}"]

@@ -208,10 +208,7 @@ def _cancel(kubectl: Kubectl, name: str) -> str:
         time.sleep(TICK)
         request = Request.parse(kubectl.get(REQUESTS, name))
     if request.phase == PAIRED:
-        return (
-            f"It was too late to cancel: {request.device} is paired. To unpair it, run"
-            f' "kubectl bluetooth unpair {request.peripheral}".'
-        )
+        return f"It was too late to cancel: {request.device} is paired."
     if request.finished:
         return request.sentence
     return (

@@ -62,7 +62,8 @@ def test_the_commands_start_few_processes_and_get_no_unrelated_pod(
         path = f"/api/v1/namespaces/{other}/pods"
         (pod,) = wait_until(lambda: client.get(path)["items"], "the unrelated pod")
         game = f"game -n {playing.namespace} --dry-run"
-        limits = {"list": 4, "doctor": 10, f"switch {game}": 5, f"use {game} --players=2": 12}
+        # The DeviceClass of liken is of another driver, so claims and slices take a process each.
+        limits = {"list": 5, "doctor": 11, f"switch {game}": 6, f"use {game} --players=2": 13}
         for command, limit in limits.items():
             answers.clear()
             assert main(command.split()) == (3 if command == "doctor" else 0)

@@ -9,6 +9,7 @@ from bluetooth_operator.kinds.resource_claim import allocated_claim
 from bluetooth_operator.kinds.resources import PERIPHERALS
 from bluetooth_operator.observe.releases import Releases
 from bluetooth_operator.plan.actions import Call, SwitchOff
+from bluetooth_operator.plan.claims.faults import despite_faults
 from bluetooth_operator.plan.claims.relay_state import desired_state
 from bluetooth_operator.plan.claims.switching_off import switching_off
 from bluetooth_operator.plan.controllers.connected_condition import PAUSE
@@ -120,6 +121,20 @@ def test_by_default_an_idle_pad_is_switched_off_if_its_claim_asks_and_no_pod_end
     world = world_of(build, allocated=tuple(claims), **facts)
     assert desired_state(world).peripherals[0].idle_timeout == seconds
     assert list(switching_off(world)) == [SwitchOff(RADIO, PAD, seconds)] * bool(seconds)
+
+
+@pytest.mark.parametrize(
+    "claims", [(claim("true", LIMITED),), (claim(), watcher("", LIMITED))], ids=["own", "watcher"]
+)
+def test_a_faulty_claim_whose_pod_would_be_evicted_keeps_its_pad_on(build, claims):
+    def decide(world):
+        if claims[-1] in world.allocated:
+            raise ValueError("a bug in the code that reads this claim")
+        return list(switching_off(world))
+
+    decided, faults = despite_faults(decide, world_of(build, allocated=claims))
+    assert list(faults) == [claims[-1].ref]
+    assert decided == []
 
 
 @pytest.mark.parametrize("others", [(), (watcher("true"),)])

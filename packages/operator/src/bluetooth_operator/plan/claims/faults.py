@@ -22,7 +22,9 @@ from ...world import World
 
 _Plan = TypeVar("_Plan")
 # With these tolerations, the operator does not announce an eviction that may never happen.
-_FOREVER = (Toleration(operator="Exists", effect="NoExecute"),)
+# They do have a limit, because the operator would otherwise switch off an idle gamepad, which the
+# claim's real tolerations may not survive.
+_FOR_DECADES = (Toleration(operator="Exists", effect="NoExecute", toleration_seconds=10**9),)
 
 
 def despite_faults(
@@ -63,7 +65,7 @@ def _without_settings(world: World, claims: Collection[ClaimRef]) -> World:
     def allocated(claim: AllocatedClaim) -> AllocatedClaim:
         if claim.ref not in claims:
             return claim
-        allocations = (replace(found, tolerations=_FOREVER) for found in claim.allocations)
+        allocations = (replace(found, tolerations=_FOR_DECADES) for found in claim.allocations)
         return replace(claim, allocations=tuple(allocations))
 
     return replace(

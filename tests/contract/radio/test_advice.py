@@ -6,6 +6,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from bluetooth_operator.kinds.resources import PAIRINGREQUESTS
 from bluetooth_operator.names import KERNEL_LOG
 
 from harness.advice import suggested_commands
@@ -40,6 +41,8 @@ NOT_RUN = {
     "kubectl patch {": "it needs a StatefulSet",
     "{_patch_command(": "it needs a keyboard that is shared with the node",
     "{_command(known)}": "it names no real workload; the other tests run `use`",
+    "{both.command(": "the same",
+    "{found[3]}": "it is a command from the operator's condition Guest, which needs a running game",
     "{command}": "it is a parameter, and one of the other commands",
     "kubectl {arguments}": "it is a command from a message of the operator, and one of the others",
     "{found['command']}": "it is one of the commands of the operator's doctor",
@@ -65,6 +68,7 @@ async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
         "DEVICE_CLASS": "bluetooth-input",
         "GROUP": "bluetooth.liken.sh",
         "kind": "peripheral",
+        "kubectl.namespace": gamepad.namespace,
         **dict.fromkeys(("module", "device[1]"), "uhid"),
         "name": RELAY,
         **dict.fromkeys(("KERNEL_LOG", "names.KERNEL_LOG"), KERNEL_LOG),
@@ -75,6 +79,8 @@ async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
     environment = {**os.environ, "PATH": path, "KUBECONFIG": str(node_in_guest.kubeconfig)}
     environment["KUBE_EDITOR"] = "true"  # the guest has no editor
 
+    # No radio has this address, so the request opens no window.
+    await gamepad.request_pairing("advised", adapter="11-22-33-44-55-66")
     failures = {}
     # The commands for workloads need such workloads: tests/deploy/test_workload_diagnosis.py runs them.
     without = (
@@ -94,6 +100,7 @@ async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
         line = command.replace(" NODE ", f" {gamepad.node} ")
         # The plugin's doctor calls both a DaemonSet and a Peripheral `name`.
         line = line.replace(f"peripheral {RELAY}", f"peripheral {gamepad.name}")
+        line = line.replace(f"pairingrequest {RELAY}", "pairingrequest advised")
         if command.endswith("/radio-"):  # it would end the operator's pod
             line += " --dry-run=server"
         elif command.startswith("kubectl create -f "):  # it is advised for a missing object
@@ -111,4 +118,5 @@ async def test_each_suggested_command_succeeds(gamepad, node_in_guest, product):
         )
         if done.returncode:
             failures[command] = done.stderr
+    await gamepad.api.delete(PAIRINGREQUESTS, "advised", gamepad.namespace)
     assert failures == {}

@@ -2,14 +2,14 @@
 
 import pytest
 from bluetooth_operator.kinds.resources import PERIPHERALS
-from draplugin.kube import EVENTS, PODS, RESOURCECLAIMS, RESOURCECLAIMTEMPLATES
+from draplugin.kube import DEVICECLASSES, EVENTS, PODS, RESOURCECLAIMS, RESOURCECLAIMTEMPLATES
 
 from harness.bluetooth.sweep import Recording
 from harness.cluster.plugin import new_namespace
 from harness.scenario.installation import OPERATOR, RELAY
 from harness.scenario.models import on_stage, tap_on_node, wait_until_shared
 from harness.scenario.scenario import DOMAIN, POD_SECONDS, Scenario, condition
-from harness.scenario.steps import reader, start_reader, taints, with_admin_access
+from harness.scenario.steps import reader, start_reader, taints, through_class, with_admin_access
 from harness.scenario.waiting import until
 from tools.manifests import DEPLOY
 
@@ -102,11 +102,23 @@ async def test_a_keyboard_types_either_on_the_node_or_in_a_pod(stage, product, h
         )
         assert device["attributes"]["unavailable"] == {"string": "sharedWithNode"}
         assert ((f"{DOMAIN}/no-input-node", "NoSchedule") in taints(device)) == has_taints
-        late = await create_pod(keyboard, "late")
-        if has_taints:
-            await wait_until_unschedulable(keyboard, "late")
-        else:
-            await wait_for_event(keyboard, late, "FailedPrepareDynamicResources", "can type")
+        await create_pod(keyboard, "late")
+        await wait_until_unschedulable(keyboard, "late")
+        if not has_taints:
+            await is_refused_through_a_wide_class(keyboard)
+
+
+async def is_refused_through_a_wide_class(keyboard):
+    """Without taints, a class that does not ask for input still gets the node's keyboard."""
+    spec = {"selectors": [{"cel": {"expression": f'device.driver == "{DOMAIN}"'}}]}
+    await keyboard.api.apply(DEVICECLASSES, {"metadata": {"name": "wide"}, "spec": spec})
+    try:
+        claim = through_class(keyboard.claim_manifest(name="wide"), "wide")
+        await keyboard.api.create(RESOURCECLAIMS, claim)
+        pod = await keyboard.api.create(PODS, reader(keyboard, "wide", "wide"))
+        await wait_for_event(keyboard, pod, "FailedPrepareDynamicResources", "can type")
+    finally:
+        await keyboard.api.delete(DEVICECLASSES, "wide")
 
 
 @pytest.fixture

@@ -552,7 +552,7 @@ def test_an_unpaired_device_returns_blocked(
         expected = {"trusted": False} if blocks else {"trusted": True, **ACCESS}
         assert cluster.objects[PAD]["spec"] == expected
         assert cluster.objects[BOND_NAME]["metadata"]["annotations"][BLOCKED] == str(blocks).lower()
-    note = f"so it may have been unpaired. To use it, run: kubectl bluetooth unblock {PAD}"
+    note = f"so it may have been unpaired. To use it, run:\n    kubectl bluetooth unblock {PAD}"
     assert (note in capsys.readouterr().out) is blocks
 
 
@@ -802,3 +802,40 @@ def test_migrate_changes_nothing_without_consent(
 )
 def test_a_restore_is_worth_repeating_only_if_the_file_is_right(output, is_in_the_file):
     assert ("Correct it in your file" in _remedy(KubectlError(output))) is is_in_the_file
+
+
+# The name of the blocked pad and that of another pad -> how the advised command names the first.
+NAMED = {
+    "its name is unique": ("Anna's pad", "Blue", "'Anna'\"'\"'s pad'"),
+    "both have one name": ("Red", "red", PAD),
+    "its name looks like an option": ("--all", "Blue", PAD),
+    "a file can have a number as a name": (7, "Blue", "7"),
+}
+
+
+@pytest.mark.parametrize(("own", "other", "argument"), NAMED.values(), ids=NAMED)
+def test_adopt_advises_to_unblock_a_device_by_its_name(
+    cluster, terminal, capsys, own, other, argument
+):
+    cluster.add(held("11"), *device(alias=own, trusted=False), *device(OTHER, "22", alias=other))
+    adopt(KUBECTL, terminal, PAD, discard=False, yes=True)
+    assert f"    kubectl bluetooth unblock {argument}" in capsys.readouterr().err.splitlines()
+
+
+@pytest.mark.parametrize(("own", "other", "argument"), NAMED.values(), ids=NAMED)
+def test_restore_advises_to_unblock_a_device_by_its_name(
+    cluster, saved, restore_of, capsys, own, other, argument
+):
+    items = saved(FIRST, *device(alias=own), *device(OTHER, "22", alias=other))
+    cluster.add(FIRST, *device(OTHER, "22", alias=other))
+    restore_of(items, User("y"))
+    assert f"    kubectl bluetooth unblock {argument}" in capsys.readouterr().out.splitlines()
+
+
+def test_a_terminal_keeps_discard_on_the_line_of_its_command(cluster, capsys, monkeypatch):
+    """Without that option, the copied command would go back to the key that does not work."""
+    monkeypatch.setattr("kubectl_bluetooth.terminal.UNLIMITED", 80)
+    cluster.add(held("11"), bond("22"))
+    adopt(KUBECTL, Terminal(), PAD, discard=False, yes=True)
+    discard, go_back = (line for line in capsys.readouterr().err.splitlines() if "kubectl" in line)
+    assert discard == f"{go_back} --discard"

@@ -13,12 +13,13 @@ from __future__ import annotations
 import base64
 import json
 import re
+import shlex
 from dataclasses import dataclass, field
 from typing import Literal
 
 from ..model.devices.ownership import RESERVED_FOR
 from ..model.kinds.adapters import ADAPTERS
-from ..model.kinds.peripherals import DISCONNECT, PERIPHERALS, PLAYER
+from ..model.kinds.peripherals import DISCONNECT, PERIPHERALS, PLAYER, Peripheral
 from ..model.names import GROUP
 from .kubectl import Kubectl, KubectlError, Object
 
@@ -169,6 +170,18 @@ def _records_block(secret: Object) -> bool:
         return b"\nBlocked=true" in base64.b64decode((secret.get("data") or {}).get("info") or "")
     except ValueError:
         return False
+
+
+def advice_to_unblock(device: str, peripherals: dict[str, Object]) -> str:
+    """Return the advice to unblock a device, by its name if that is unique among `peripherals`."""
+    # An alias in a backup can have any type.
+    named = Peripheral.parse_all(
+        item | {"spec": {"alias": str(item.get("spec", {}).get("alias") or "")}}
+        for item in peripherals.values()
+    )
+    names = {known.name: known.label for known in named if known.argument == known.label}
+    argument = shlex.quote(names.get(device, device))
+    return f"To use it, run:\n    kubectl bluetooth unblock {argument}"
 
 
 def is_blocked(peripheral: Object | None, secret: Object | None) -> bool:

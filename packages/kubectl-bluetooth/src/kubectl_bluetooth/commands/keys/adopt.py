@@ -65,8 +65,8 @@ def adopt(kubectl: Kubectl, terminal: Terminal, device: str, *, discard: bool, y
         done = "is deleted."
     elif not is_identity and stored_keys.is_blocked(None, bond):
         done = (
-            "is adopted, and the device stays blocked. To use it, run: kubectl bluetooth unblock"
-            f" {address}"
+            "is adopted, and the device stays blocked."
+            f" {stored_keys.advice_to_unblock(address, cluster.peripherals)}"
         )
     elif is_identity:
         done = (
@@ -80,8 +80,8 @@ def adopt(kubectl: Kubectl, terminal: Terminal, device: str, *, discard: bool, y
         aside = _hold(kubectl, present, secrets)
         done += (
             "\nThe replaced key is held in turn. If the device works now, discard that key:"
-            f"\n  kubectl bluetooth adopt {aside} --discard"
-            f"\nIf it does not work, go back to that key:\n  kubectl bluetooth adopt {aside}"
+            f"\n    kubectl bluetooth adopt {aside} --discard"
+            f"\nIf it does not work, go back to that key:\n    kubectl bluetooth adopt {aside}"
         )
     if not discard and (present is None or is_replaced):
         stored_keys.put(kubectl, bond, present)

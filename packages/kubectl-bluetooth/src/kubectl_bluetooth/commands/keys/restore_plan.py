@@ -75,13 +75,14 @@ class Restore:
         Nothing is written yet. The strings among the steps are notes for the user about what is not
         restored, such as a key that differs from the key in the cluster.
         """
+        peripherals = self.cluster.peripherals | self._devices
         return [
             *self._secrets("identity"),
             *(entry for kind in ("Peripheral", "Adapter") for entry in self._objects(kind)),
             *self._secrets("spec", "held", "bond"),
             *(
                 f"{device} is restored as blocked, because this cluster lacks it, so it may have"
-                f" been unpaired. To use it, run: kubectl bluetooth unblock {device}"
+                f" been unpaired. {stored_keys.advice_to_unblock(device, peripherals)}"
                 for device in sorted(self.unpaired)
             ),
         ]

@@ -5,6 +5,7 @@ The functions do no I/O.
 
 from __future__ import annotations
 
+import shlex
 import time
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Mapping
@@ -138,6 +139,8 @@ class Controller:
     hosts: tuple[str, ...] = ()
     # Whether it was paired only seconds ago.
     is_new: bool = False
+    # The word that names it in a shell command.
+    argument: str = ""
 
     @property
     def about_part(self) -> str:
@@ -158,9 +161,8 @@ class Controller:
         Names are compared across all radios, because a claim selects by name on all radios. A
         problem names other controllers only if `has_radio` is true for their radio.
         """
-        items = list(items)
-        known = [cls.of(item, now) for item in items]
-        parsed = [Peripheral.parse(item) for item in items]
+        parsed = Peripheral.parse_all(items)
+        known = [cls._of_parsed(device, now) for device in parsed]
         on_page = [device for device in parsed if has_radio(name_of(device.radio))]
         candidates = {
             candidate.name for vacancy in vacancies(parsed) for candidate in vacancy.candidates
@@ -179,8 +181,10 @@ class Controller:
     @classmethod
     def of(cls, item: Object, now: float | None = None) -> Controller:
         """Convert a Peripheral into what the web page shows, such as its state and charge."""
-        known = Peripheral.parse(item)
-        now = time.time() if now is None else now
+        return cls._of_parsed(Peripheral.parse(item), time.time() if now is None else now)
+
+    @classmethod
+    def _of_parsed(cls, known: Peripheral, now: float) -> Controller:
         is_on = known.connected.status == "True"
         seen = known.last_connected_at
         look = "attention" if known.advice or known.is_deleted else "quiet"
@@ -193,7 +197,7 @@ class Controller:
         names = workloads if known.pods or known.guest_pods else part.claims
         is_unavailable = known.advice or known.is_deleted or known.belongs_to_node
         problem = _problem(known, now)
-        created = item["metadata"].get("creationTimestamp")
+        created = known.raw["metadata"].get("creationTimestamp")
         is_new = bool(created) and now - _seconds(created) < SET_UP_WITHIN
         if is_new and problem == problem_of_controller("NoInputNode"):
             problem = JUST_PAIRED
@@ -230,6 +234,7 @@ class Controller:
             part=part,
             hosts=names if part.is_guest else (),
             is_new=is_new,
+            argument=shlex.quote(known.argument),
         )
 
 
@@ -241,7 +246,7 @@ def _why_player_stays(known: Peripheral) -> str:
     if known.possible_players == (known.player,):
         return (
             "This controller keeps its number until the game restarts. The administrator can find"
-            f" out why with “kubectl bluetooth player {known.address} NUMBER”."
+            f" out why with “kubectl bluetooth player {shlex.quote(known.argument)} NUMBER”."
         )
     if known.advice:
         return "The number can be changed when the controller works again."

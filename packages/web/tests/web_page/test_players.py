@@ -1,5 +1,6 @@
 """The buttons "Player 1", "Player 2" and so on, and the notice that player 1 is off."""
 
+import html
 import re
 
 import pytest
@@ -8,6 +9,7 @@ from bluetooth_web.routes import players
 from kubectl_bluetooth.model.kinds.peripherals import PLAYER
 
 from .conftest import DEN, OTHER_PAD, PAD
+from .test_play import put_pad, put_program
 
 FIRST, PAGE = "a0-ab-51-33-b7-20", f"/controllers/{PAD}"
 
@@ -91,3 +93,23 @@ async def test_the_page_says_when_player_1_is_off(closed, api, path, is_on):
     api.put(PERIPHERALS, gamepad(FIRST, 1, is_on=is_on))
     api.put(PERIPHERALS, gamepad(PAD, 2))
     assert ("Player 1 is off" in (await (await closed.open()).call("GET", path)).page) is not is_on
+
+
+@pytest.mark.parametrize(
+    ("alias", "argument"), [("<b>Red pad", "'<b>Red pad'"), ("Blue", PAD.upper().replace("-", ":"))]
+)
+@pytest.mark.parametrize(
+    ("command", "metadata"), [("player", {}), ("unpair", {"deletionTimestamp": "now"})]
+)
+async def test_a_command_names_the_controller_by_a_unique_name(
+    closed, api, alias, argument, command, metadata
+):
+    put_program(api, "kodi", 1)
+    put_pad(api, "kodi", **metadata)
+    item = api.objects["Peripheral", None, PAD]
+    status = item["status"] | {"player": 2, "possiblePlayers": [2]}
+    api.put(PERIPHERALS, item | {"spec": {"alias": alias}, "status": status})
+    api.put(PERIPHERALS, gamepad(FIRST, 1) | {"spec": {"alias": "blue"}})
+    page = (await (await closed.open(allowed=frozenset())).call("GET", PAGE)).page
+    assert "<b>" not in page
+    assert f"kubectl bluetooth {command} {argument}" in html.unescape(page)

@@ -131,7 +131,9 @@ class _Builder:
         self._deepest = 0
 
     def document(self) -> Parsed:
-        starts = (event for event in self._events if isinstance(event, yaml.DocumentStartEvent))
+        starts: Iterator[Any] = (
+            event for event in self._events if isinstance(event, yaml.DocumentStartEvent)
+        )
         if next(starts, None):
             first = next(self._events)
             self._parsed.line = first.start_mark.line

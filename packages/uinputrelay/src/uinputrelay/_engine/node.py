@@ -487,7 +487,7 @@ class MirroredNode:
             self._watch = use.UseWatch(input_node, self.snapshot)
         forwarder.uses = self._watch.events if self._watch else None
         if not self.target.is_read:
-            source.mask(use.TYPES if self.target.watched else frozenset())
+            source.mask(use.counted_types(self.snapshot) if self.target.watched else frozenset())
 
     def _end_watch(self) -> None:
         watch = self._watch

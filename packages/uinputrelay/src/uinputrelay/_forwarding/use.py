@@ -33,12 +33,25 @@ _AT_STOP = 6
 _NEVER = 1 << 40
 
 
+def counted_types(snapshot: Snapshot) -> frozenset[int]:
+    """Return the event types that the relay reads from a watched node that no pod reads.
+
+    A DualSense at rest reports 2,400 motion events a second. These stay in the kernel, and the
+    polling of ``UseWatch`` notices that the gamepad has been moved.
+    """
+    return frozenset() if _is_sensor(snapshot) else TYPES
+
+
+def _is_sensor(snapshot: Snapshot) -> bool:
+    return "accelerometer" in inputid.classes(snapshot.capabilities)
+
+
 def noise(snapshot: Snapshot) -> dict[int, int]:
     """Return, by ABS_* code, how far each axis can move without a person touching the device.
 
     ABS_MISC and the codes after it are left out: hid-input puts counters and vendor data there.
     """
-    is_sensor = "accelerometer" in inputid.classes(snapshot.capabilities)
+    is_sensor = _is_sensor(snapshot)
 
     def part(code: int) -> int:
         return _CONTROL if not is_sensor else _ACCELERATION if code <= codes.ABS_Z else _ROTATION

@@ -90,7 +90,8 @@ def check(
 def both_run(workload: Workload, others: Sequence[Workload]) -> str:
     """Return the message for a user who could not be asked which workload keeps the screen."""
     names = " and ".join(map(str, others))
-    return f"It runs on one screen with {names}. To run it alone:\n    {workload.switch}"
+    advice = f"To close the others, run:\n    {workload.switch}"
+    return f"It runs on one screen with {names}. {advice}"
 
 
 def _stops_on_screen(

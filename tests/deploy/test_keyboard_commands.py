@@ -143,6 +143,9 @@ def test_the_forecast_of_a_reserved_gamepad_is_right_with_and_without_the_policy
     try:
         request = {"name": "pad", "exactly": {"deviceClassName": "bluetooth-input"}}
         claim = single_claim.with_devices({"requests": [request]}, "probe", False, "")
+        # The policy changes only a claim that a pod owns.
+        owner = {"apiVersion": "v1", "kind": "Pod", "name": "a", "uid": "1", "controller": True}
+        claim["metadata"]["ownerReferences"] = [owner]
         create = ("create", "--dry-run=server", "-o=json", "-f=-")
         wait_until(lambda: "reservedFor" in den.kubectl(*create, stdin=json.dumps(claim)), "policy")
         den.plugin("use", "game", "--players=2", "--timeout=0")

@@ -42,7 +42,7 @@ def share(device: Object) -> Object:
 async def admin_namespace(admin: Api) -> str:
     """Return a namespace that permits claims with admin access, and create it if it is missing."""
     name = "draplugin-admin-access"
-    if not await admin.get(_NAMESPACES, name):
+    if not await admin.list(_NAMESPACES, field_selector=f"metadata.name={name}"):
         labels = {"resource.kubernetes.io/admin-access": "true"}
         await admin.create(_NAMESPACES, {"metadata": {"name": name, "labels": labels}})
     return name

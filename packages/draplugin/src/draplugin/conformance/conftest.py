@@ -9,13 +9,13 @@ import pytest
 import pytest_asyncio
 
 from draplugin.testing._apiserver import ApiServerNotFound, find_assets
-from draplugin.testing.fixtures import api_server, api_server_flags, kubelet_root
+from draplugin.testing.fixtures import api_server, kubelet_root
 
 from . import _options
 from ._hardware.state import restoring_hardware
 from .harness import DriverFactory, Harness, start_harness
 
-__all__ = ["api_server", "api_server_flags", "harness", "kubeconfig", "kubelet_root", "make"]
+__all__ = ["api_server", "harness", "kubeconfig", "kubelet_root", "make"]
 
 _HOW = """The suite needs an API server. Install the two programs with setup-envtest
 (https://book.kubebuilder.io/reference/envtest), and run:

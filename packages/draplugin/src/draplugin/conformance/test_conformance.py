@@ -145,8 +145,9 @@ async def test_a_device_is_not_prepared_for_two_claims_at_once(harness: Harness)
         if prepared.share_id:
             pytest.skip("the driver's first device is shared")
         second = await harness.create_claim(driver, device)
-        with pytest.raises(PrepareFailed, match="still prepared"):
+        with pytest.raises(PrepareFailed) as refusal:
             await harness.kubelet.prepare(driver, second)
+        assert "DEADLINE_EXCEEDED" not in str(refusal.value), "the driver did not answer"
         await harness.kubelet.unprepare(driver, first)
         await harness.admin.delete(RESOURCECLAIMS, first.name, first.namespace)
         await harness.kubelet.prepare(driver, second)

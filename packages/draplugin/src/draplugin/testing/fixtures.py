@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import tempfile
-from collections.abc import AsyncIterator, Iterator, Sequence
+from collections.abc import AsyncIterator, Iterator
 from pathlib import Path
 
 import pytest
@@ -12,23 +12,17 @@ import pytest_asyncio
 from ._apiserver import ApiServerNotFound, LocalApiServer, find_assets
 from ._kubelet import FakeKubelet
 
-__all__ = ["api_server", "api_server_flags", "fake_kubelet", "kubelet_root"]
+__all__ = ["api_server", "fake_kubelet", "kubelet_root"]
 
 
 @pytest.fixture(scope="session")
-def api_server_flags() -> Sequence[str]:
-    """Override this fixture to give the API server flags such as `--feature-gates=...`."""
-    return ()
-
-
-@pytest.fixture(scope="session")
-def api_server(api_server_flags: Sequence[str]) -> Iterator[LocalApiServer]:
+def api_server() -> Iterator[LocalApiServer]:
     """Provide a real kube-apiserver, or skip the test if its programs are not installed."""
     try:
         assets = find_assets()
     except ApiServerNotFound as reason:
         pytest.skip(str(reason))
-    with LocalApiServer(assets, api_server_flags) as server:
+    with LocalApiServer(assets) as server:
         yield server
 
 

@@ -108,7 +108,7 @@ async def test_a_household_pairs_switches_off_and_unpairs(phone, stage, the_game
         await phone.post(f"{path}/switch-off")
         await phone.sees(path, "(?s)>Disconnected<.*Last seen")
         await phone.post(f"{path}/unpair")
-        await device.wait_until_gone("it is unpaired", PERIPHERALS, path.rpartition("/")[2])
+        await device.wait_until_gone("the Peripheral goes", PERIPHERALS, path.rpartition("/")[2])
 
 
 @pytest_asyncio.fixture(scope="module", loop_scope="module")

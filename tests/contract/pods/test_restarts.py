@@ -103,7 +103,7 @@ async def test_a_restored_bond_waits_for_the_player_and_needs_no_restart_of_any_
         await turn_on(player)
     assert [(await product.container(OPERATOR, name))["containerID"] for name in names] == before
     await player.api.delete(PERIPHERALS, restored)
-    await player.wait_until_gone("it is unpaired", PERIPHERALS, restored)
+    await player.wait_until_gone("the Peripheral goes", PERIPHERALS, restored)
 
 
 @pytest.mark.parametrize("process", ["bluetoothd", "dbus-daemon"])

@@ -64,7 +64,7 @@ def run(options: argparse.Namespace) -> int:
 
 
 def check(documents: Iterable[Document], context: Context) -> Iterator[Report]:
-    """Yield a report for each document about devices, also if it is unreadable.
+    """Yield a report for each document about devices, even if it is unreadable.
 
     `draplugin explain` prints these reports too.
     """

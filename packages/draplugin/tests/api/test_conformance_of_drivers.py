@@ -299,4 +299,4 @@ async def test_the_kit_makes_shared_claims_and_claims_with_admin_access(api, kub
     first, second, owner, watcher = allocations
     assert len({first.share_id, second.share_id, None}) == 3
     assert first.consumed_capacity == {"watts": "20"}
-    assert (bool(owner.admin_access), watcher.admin_access) == (False, True)
+    assert (owner.admin_access, watcher.admin_access) == (None, True)

@@ -49,7 +49,7 @@ _RUNNING = pytest.StashKey["ControlPlane"]()
 
 def image_disks(tree: Path, more: Sequence[Path] = ()) -> tuple[Disk, ...]:
     """Return containerd's disks with the product's images, the test pods' images and `more`."""
-    return store.disks(tree, [images.build(tree) / "images.tar", *product_images.archives()], more)
+    return store.disks(tree, product_images.archives(), [images.build(tree) / "images.tar", *more])
 
 
 def prepare_guest(

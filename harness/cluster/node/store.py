@@ -5,8 +5,11 @@ guest's root file system does it, so that both have the same version.
 
 The product's images change with each edit, while images such as RetroArch's are large and rarely
 change. The unpacked layers of such stable images are therefore on a second disk, which an edit
-leaves alone. The main disk contains containerd's databases, which list all images, and an empty
-folder for each layer of the second disk, such as snapshots/3. The guest mounts the layer there.
+leaves alone. The guest mounts that disk as containerd's folder of layers, and each of the product's
+layers from the main disk into it. The main disk also has the databases, which list all images.
+
+A pod with a user namespace can use only the stable images. containerd maps its ids with one mount
+of the whole folder, which leaves out the mounts inside it (core/mount/mount_linux.go).
 """
 
 from __future__ import annotations
@@ -59,18 +62,22 @@ def disks(tree: Path, archives: Sequence[Path], stable: Sequence[Path] = ()) -> 
     separate = [archive for archive in stable if first_layers.isdisjoint(_first_layers(archive))]
     archives = [*archives, *(archive for archive in stable if archive not in separate)]
     if not separate:
-        return (_main_disk(tree, archives, None),)
+        return (Disk(_main_entry(tree, archives, None) / "disk.img", (FOLDER,), volatile=True),)
     make = partial(_make_stable, tree, separate)
     key = _key(tree, separate)
     entry = cache.recent_entry("stable-store", key, make, keep=_COMBINATIONS, reserve=True)
-    layers = sorted(path.name for path in (entry / "root" / _SNAPSHOTS).iterdir())
-    folders = tuple(f"{FOLDER}/{_SNAPSHOTS}/{layer}" for layer in layers)
-    stable_disk = Disk(entry / "disk.img", folders, volatile=True)
-    return _main_disk(tree, archives, entry / "root"), stable_disk
+    main = _main_entry(tree, archives, entry / "root")
+    snapshots = f"{FOLDER}/{_SNAPSHOTS}"
+    layers = tuple(f"{snapshots}/{layer}" for layer in (main / "layers").read_text().split())
+    return (
+        Disk(main / "disk.img", (FOLDER,), volatile=True),
+        Disk(entry / "disk.img", (snapshots,), volatile=True),
+        Disk(main / "disk.img", layers, volatile=True),
+    )
 
 
-def _main_disk(tree: Path, archives: Sequence[Path], start: Path | None) -> Disk:
-    """Return the disk with containerd's folder: a copy of `start` with the archives imported."""
+def _main_entry(tree: Path, archives: Sequence[Path], start: Path | None) -> Path:
+    """Return the cache entry with containerd's folder: `start` with the archives imported."""
 
     def make(folder: Path) -> None:
         print_progress("unpacking the images for the guest")
@@ -82,12 +89,13 @@ def _main_disk(tree: Path, archives: Sequence[Path], start: Path | None) -> Disk
         with containerd(tree, root) as address:
             for archive in archives:
                 _ctr(tree, address, "images", "import", "--local", archive)
+        filled = (layer.parent.name for layer in (root / _SNAPSHOTS).glob("*/fs"))
+        (folder / "layers").write_text(" ".join(sorted(filled)))
         _pack(content, folder / "disk.img")
 
     databases = sorted(start.glob("*/*.db")) if start else []
     key = cache.key(_key(tree, archives), *databases)
-    entry = cache.recent_entry("store", key, make, keep=_COMBINATIONS, reserve=True)
-    return Disk(entry / "disk.img", (FOLDER,), volatile=True)
+    return cache.recent_entry("store", key, make, keep=_COMBINATIONS, reserve=True)
 
 
 def _make_stable(tree: Path, archives: Sequence[Path], folder: Path) -> None:

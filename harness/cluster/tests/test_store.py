@@ -36,15 +36,16 @@ def read(disk: Disk, path: str) -> str:
 
 def test_an_edit_replaces_only_the_main_disk(tree: Path, tmp_path: Path) -> None:
     stable = [archive(tmp_path, "game", "large")]
-    old_main, old_stable = store.disks(tree, [archive(tmp_path, "product", "old")], stable)
-    main, same_stable = store.disks(tree, [archive(tmp_path, "product", "new")], stable)
+    old_main, old_stable, _ = store.disks(tree, [archive(tmp_path, "product", "old")], stable)
+    main, same_stable, own = store.disks(tree, [archive(tmp_path, "product", "new")], stable)
 
     assert same_stable == old_stable
     assert main != old_main
-    [layer] = same_stable.folders
-    assert read(same_stable, f"{layer}/fs/file") == "large"
-    assert read(main, f"{layer}/fs/file") == ""
-    assert read(main, f"{Path(layer).with_name('2')}/fs/file") == "new"
+    [snapshots] = same_stable.folders
+    assert read(same_stable, f"{snapshots}/1/fs/file") == "large"
+    assert read(main, f"{snapshots}/1/fs/file") == ""
+    assert own.folders == (f"{snapshots}/2",)
+    assert read(own, f"{snapshots}/2/fs/file") == "new"
 
 
 def test_images_with_the_same_first_layer_are_on_one_disk(tree: Path, tmp_path: Path) -> None:

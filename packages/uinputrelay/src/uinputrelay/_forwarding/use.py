@@ -36,14 +36,11 @@ _NEVER = 1 << 40
 def counted_types(snapshot: Snapshot) -> frozenset[int]:
     """Return the event types that the relay reads from a watched node that no pod reads.
 
-    A DualSense at rest reports 2,400 motion events a second. These stay in the kernel, and the
-    polling of ``UseWatch`` notices that the gamepad has been moved.
+    A DualSense at rest reports 2,400 motion events a second. These and the events of a touchpad
+    stay in the kernel, because the polling of ``UseWatch`` notices the new positions.
     """
-    return frozenset() if _is_sensor(snapshot) else TYPES
-
-
-def _is_sensor(snapshot: Snapshot) -> bool:
-    return "accelerometer" in inputid.classes(snapshot.capabilities)
+    is_polled = {"accelerometer", "touchpad"} & {*inputid.classes(snapshot.capabilities)}
+    return frozenset() if is_polled else TYPES
 
 
 def noise(snapshot: Snapshot) -> dict[int, int]:
@@ -51,7 +48,7 @@ def noise(snapshot: Snapshot) -> dict[int, int]:
 
     ABS_MISC and the codes after it are left out: hid-input puts counters and vendor data there.
     """
-    is_sensor = _is_sensor(snapshot)
+    is_sensor = "accelerometer" in inputid.classes(snapshot.capabilities)
 
     def part(code: int) -> int:
         return _CONTROL if not is_sensor else _ACCELERATION if code <= codes.ABS_Z else _ROTATION

@@ -147,6 +147,8 @@ class Tuner:
 COMBINED = [
     ([{"gain": 2}, {"channel": 7}], Tuner(7, 2)),
     ([{"gain": 5}, {"channel": 7, "mostGain": 9}], Tuner(7, 5, 9)),
+    ([{"channel": 7, "gain": 2}, {"channel": 7, "gain": 1, "mostGain": 1}], Tuner(7, 1, 1)),
+    ([{"channel": 7, "gain": 5}, {"gain": 1}], "gain is too high"),
     ([{"apiVersion": "example.com/v1", "kind": "Tuner", "channel": 7}], Tuner(7)),
     ([{"channel": 7, "bands": {"a": 1, "1": 2}}], Tuner(7, bands={"a": 1, 1: 2})),
     ([{"channel": 7, "bands": {"b": 1}}], "bands.b: 'b' is not accepted"),

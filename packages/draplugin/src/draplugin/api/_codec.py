@@ -57,8 +57,8 @@ def named(json_name: str, **options: Any) -> Any:
     return field(metadata={"json": json_name}, **options)
 
 
-#: The message of a problem with a field that has no default and no value.
-MISSING = "is required"
+# The message of a problem with a field that has no default and no value.
+_MISSING = "is required"
 #: Metadata of fields that Kubernetes writes even if they are empty.
 REQUIRED = {"required": True}
 
@@ -102,6 +102,12 @@ def without_type(cls: type, block: Any) -> Any:
         return block
     undeclared = {"apiVersion", "kind"} - fields_of(cls).keys()
     return {name: value for name, value in block.items() if name not in undeclared}
+
+
+def block_problems(cls: type, block: Any) -> list[DecodeProblem]:
+    """Return the problems of one block of parameters, except for fields that another can set."""
+    problems = decode(cls, without_type(cls, block), strict=True, null_is_unset=False)[1]
+    return [it for it in problems if it.message != _MISSING or "." in it.path]
 
 
 def _camel(name: str) -> str:
@@ -270,7 +276,7 @@ class _Decoder:
             if not known_field.default and known_field.name not in arguments
         ]
         for item in missing:
-            self._add(_join(path, item.json), MISSING)
+            self._add(_join(path, item.json), _MISSING)
         # Do not create the object from values of wrong types, because its own checks rely on the
         # types.
         wrong = self.strict and any(not problem.unknown for problem in self.problems)

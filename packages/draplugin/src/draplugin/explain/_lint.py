@@ -14,7 +14,7 @@ from itertools import chain, islice
 from typing import Any
 
 from draplugin.api import DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice, read
-from draplugin.api._codec import MISSING, DecodeProblem, decode, without_type
+from draplugin.api._codec import block_problems
 from draplugin.api._deviceclass import DeviceSelector
 from draplugin.api._files import mentions_devices
 from draplugin.api._formats import byte_count, subdomain_problems
@@ -361,12 +361,12 @@ def _parameter_errors(value: Any, context: Context) -> Iterator[Cause]:
     for field_path, driver, block in _blocks(value):
         if (kind := entry_point(PARAMETERS, driver)) is None:
             continue
-        for problem in _block_problems(kind, block):
+        for problem in block_problems(kind, block):
             # The driver combines the blocks of a class and a claim. So another block can satisfy a
             # check across fields, which has no path.
             if not problem.path and isinstance(block, dict):
                 others = islice(context._blocks_of(driver), _MOST_OTHER_BLOCKS)
-                if any(not _block_problems(kind, other | block) for other in others):
+                if any(not block_problems(kind, other | block) for other in others):
                     continue
             hint = _as_list(kind, block, problem.path)
             path = ".".join(filter(None, (field_path, problem.path)))
@@ -382,19 +382,13 @@ def _blocks(value: Any) -> Iterator[tuple[str, str, Any]]:
             yield f"{path}.config[{index}].opaque.parameters", opaque.driver, opaque.parsed()
 
 
-def _block_problems(kind: Any, block: Any) -> list[DecodeProblem]:
-    """Return the problems of one block, except for the fields that another block can set."""
-    problems = decode(kind, without_type(kind, block), strict=True, null_is_unset=False)[1]
-    return [it for it in problems if it.message != MISSING or "." in it.path]
-
-
 def _as_list(kind: Any, parameters: Any, name: str) -> str:
     """Return a hint to write the string parameter `name` as a list, if that makes it valid."""
     value = parameters.get(name) if isinstance(parameters, Mapping) else None
     if not isinstance(value, str):
         return ""
     items = [item.strip() for item in value.split(",")]
-    problems = _block_problems(kind, {**parameters, name: items})
+    problems = block_problems(kind, {**parameters, name: items})
     is_wrong = any(problem.path.partition("[")[0] in (name, "") for problem in problems)
     return "" if is_wrong else f"; write `{name}: {dump(items, inline=True)}`"
 

@@ -4,6 +4,7 @@ import io
 import json
 import subprocess
 import textwrap
+import tracemalloc
 
 import pytest
 from draplugin.api import _files as files
@@ -48,6 +49,8 @@ TEXTS = [
     *(HEAD + line + HEAD for line in ("---\n", "--- # c\n", "---\t\n", "--- a\n", "---\n---\n")),
     *(f"---\n{HEAD}...\n", f"# only\n---\n{HEAD}---\n# this\n", HEAD.replace("\n", "\r\n")),
     HEAD.replace("\n", "\t\n"),
+    *(f"{HEAD}{blank}\nv: blank\n" for blank in ("\t", " \t", "  ")),
+    f"{HEAD}v: |\n  a\n    \n  blank\n",
     HEAD.replace("\n", "\r"),
     f"apiVersion: v1\nkind: List\nitems: [{JSON % 1}, {JSON % 2}]",
     f"{HEAD}---\napiVersion: v1\nkind: List\nitems: []",
@@ -134,6 +137,24 @@ def test_a_file_that_was_pasted_or_saved_on_windows_has_the_same_values(indent, 
     first, second = own(textwrap.indent(CLEAN, indent).replace("\n", end).encode(encoding))
     assert (first["address"], first["day"]) == ("11:22:33:44:55:00", "2020-01-01")
     assert second["v"] == "é\n  b\n"
+
+
+def test_an_indented_line_costs_hardly_more_memory_than_its_text():
+    text = "a:\n" + "  #\n" * 50_000
+    tracemalloc.start()
+    try:
+        list(files.read_documents(text))
+        assert tracemalloc.get_traced_memory()[1] < 5 * len(text)
+    finally:
+        tracemalloc.stop()
+
+
+def test_wrong_separators_do_not_make_the_time_grow_with_their_square(monkeypatch):
+    searched = []
+    monkeypatch.setattr(files, "mentions_devices", searched.append)
+    text = "--- !tag\na: b\n" * 100
+    list(files.read_documents(text))
+    assert 0 < sum(map(len, searched)) <= 2 * len(text)
 
 
 def test_a_repeated_key_is_listed_with_its_line_but_a_merged_one_is_not():

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import json
 import math
+import os
 import re
-import textwrap
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from itertools import chain, islice
@@ -25,6 +25,7 @@ MAX_OBJECTS = 100_000
 # k8s.io/apiserver pkg/server/config.go, MaxRequestBodyBytes
 _MAX_OBJECT_BYTES = 3 * 2**20
 _SEPARATOR = re.compile(r"^---(.*)\n?", re.MULTILINE)
+_INDENT = re.compile(r"^[ \t]*+(?=.)", re.MULTILINE)
 _SPACE = re.compile(r"[ \t\r\n]*")
 _LINE_END = re.compile(r"[ \t\r]*\n")
 _SURROGATE = re.compile("[\ud800-\udfff]")
@@ -67,10 +68,17 @@ def read_documents(text: str, file: str = "") -> Iterator[Document]:
 
     An indentation that all lines share, as after pasting, is ignored.
     """
-    documents = _documents(textwrap.dedent(text.replace("\r\n", "\n")), file)
+    documents = _documents(_dedented(text.replace("\r\n", "\n")), file)
     yield from islice(documents, MAX_OBJECTS)
     if further := next(documents, None):
         yield Document(file, further.line, problem=f"the file has over {MAX_OBJECTS:,} objects")
+
+
+def _dedented(text: str) -> str:
+    # textwrap.dedent keeps a string for each line, and empties lines of tabs that kubectl refuses.
+    indents = {match[0] for match in _INDENT.finditer(text)}
+    margin = os.path.commonprefix([*indents])  # noqa: RUF071 - these are not paths
+    return text.removeprefix(margin).replace(f"\n{margin}", "\n") if margin else text
 
 
 def _documents(text: str, file: str) -> Iterator[Document]:
@@ -149,6 +157,7 @@ def _yaml_values(text: str, line: int) -> Iterator[_Part]:
     """
     start = 0
     counted = 0
+    is_refused = False
     for match in chain(_SEPARATOR.finditer(text), [None]):
         is_wrong = match and match[1].strip()[:1] not in ("", "#")
         if match and match.start() == start and not is_wrong:
@@ -165,7 +174,9 @@ def _yaml_values(text: str, line: int) -> Iterator[_Part]:
                 return
             yield line, part, error
         line += part.count("\n")
-        if is_wrong:
+        if is_wrong and not is_refused:
+            # This error concerns the whole text, so it is reported only once.
+            is_refused = True
             yield line, text, YamlError("only a comment can follow --- in its line", 0)
         start = match.end() if match else start
         line = line + 1

@@ -262,6 +262,8 @@ NEIGHBOURS = {
     "a JSON patch": (b"- {op: add, path: /spec/resourceClaims, value: []}\n", 0),
     "a comment in Windows-1252": (b"kind: ConfigMap  # caf\xe9\napiVersion: v1\n", 0),
     "JSON with a comment": (b'{\n  // a comment\n  "a": [1,]\n  "b": 2\n}', 0),
+    "a namesake": (b"apiVersion: a.example/v1\nkind: ResourceClaim\nspec: {provider: a}", 0),
+    "a wrong group": (b"apiVersion: a.example/v1\nkind: DeviceClass\nspec: {selectors: []}", 1),
     "a claim in Windows-1252": (b"kind: ResourceClaim  # caf\xe9\n", 1),
     "a claim with a tab": (b"apiVersion: resource.k8s.io/v1\nspec:\n\ta: 1\n", 1),
     "a claim without a kind": (b"spec: {devices: {requests: [{deviceClassName: a}]}}", 1),

@@ -47,6 +47,7 @@ KINDS = ("DeviceClass", "ResourceClaim", "ResourceClaimTemplate", "ResourceSlice
 PARAMETERS = "draplugin.parameters"
 ATTRIBUTES = "draplugin.attributes"
 _OTHER_KINDS = ("DeviceTaintRule", "ResourcePoolStatusRequest", "PodSchedulingContext")
+_SPEC_FIELDS = ("config", "devices", "driver", "selectors", "spec")
 # Without a limit, the time for a file with many wrong blocks would grow with their square.
 _MOST_OTHER_BLOCKS = 100
 _ADMIN_LABEL = "resource.kubernetes.io/admin-access"
@@ -132,9 +133,18 @@ def is_checked(obj: Readable) -> bool:
     whose kind is unknown or outdated.
     """
     obj = dict(plain(obj))
-    if obj.get("kind") in KINDS or workloads.uses_claims(obj):
+    if obj.get("kind") in KINDS:
+        return not _is_namesake(obj)
+    if workloads.uses_claims(obj):
         return True
     return bool(_unknown_kind(obj) or _outdated.classic_form(obj, NEWEST))
+
+
+def _is_namesake(obj: Mapping[str, Any]) -> bool:
+    """Return whether an object is another project's custom resource with a kind of `KINDS`."""
+    group = str(obj.get("apiVersion")).rpartition("/")[0]
+    is_custom = "." in group and not group.endswith("k8s.io")
+    return is_custom and workloads.mapping_at(obj, "spec").keys().isdisjoint(_SPEC_FIELDS)
 
 
 def _unknown_kind(obj: Mapping[str, Any]) -> str:

@@ -409,3 +409,8 @@ def test_any_mixture_of_dumps_is_read_or_refused(text: str) -> None:
         return
     for device in devices:
         assert Capabilities.from_json(device.capabilities.to_json()) == device.capabilities
+
+
+def test_a_dump_in_which_each_line_is_a_device_is_refused_before_it_fills_the_memory() -> None:
+    with pytest.raises(dumps.DumpError, match="more than 10,000 devices"):
+        dumps.read("B: EV=1\n" * 10_001)

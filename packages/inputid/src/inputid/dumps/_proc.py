@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from itertools import islice
 
 from .. import _bitmap as bitmap
 from .. import codes
 from .._capabilities import Capabilities
 from .._device import Device
-from ._pasted import Line
+from ._pasted import DumpError, Line
 
 FIRST = re.compile(r"I: +Bus=|N: +Name=|B: +[A-Z]+=|H: +Handlers=")
 _HEX = "[0-9a-fA-F]"
@@ -19,13 +20,17 @@ _ENTRY = re.compile(r"[INPSUHB]: +(\w+)=(.*)")
 _BITMAPS = ("PROP", "EV", "KEY", "REL", "ABS", "MSC", "LED", "SND", "FF", "SW")
 _ORDER = ("Bus", "Name", "Phys", "Sysfs", "Uniq", "Handlers", *_BITMAPS)
 _GUESS = "the word size {0} is a guess; if the machine has {1} bits, use --word-bits {1}"
+# A single line can describe a device, which takes a kilobyte in Python.
+_MAX_DEVICES = 10_000
 # The value and the line of each entry of a device, in the order of the text.
 Block = dict[str, tuple[str, Line]]
 
 
 def read(lines: list[Line], word_bits: int | None) -> list[Device]:
     """Read all devices with one word size, because one kernel printed the whole text."""
-    blocks = list(_blocks(lines))
+    blocks = list(islice(_blocks(lines), _MAX_DEVICES + 1))
+    if len(blocks) > _MAX_DEVICES:
+        raise DumpError(f"has more than {_MAX_DEVICES:,} devices")
     guess = ""
     if word_bits is None:
         word_bits, guess = _word_bits([_bitmaps(block) for block in blocks])

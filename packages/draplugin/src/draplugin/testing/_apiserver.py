@@ -48,8 +48,9 @@ def find_assets(environment: Mapping[str, str] | None = None) -> Path:
 class LocalApiServer:
     """An API server with etcd on a free port of the loopback interface, in a temporary directory.
 
-    `flags` are arguments of kube-apiserver, such as `--feature-gates=...`. On Kubernetes 1.32 and
-    1.33, Dynamic Resource Allocation is switched on.
+    `assets` is the directory of the programs `etcd` and `kube-apiserver`. `flags` are arguments of
+    kube-apiserver, such as `--feature-gates=...`. The server runs inside a `with` block. On
+    Kubernetes 1.32 and 1.33, Dynamic Resource Allocation is switched on.
     """
 
     def __init__(self, assets: Path, flags: Sequence[str] = ()) -> None:

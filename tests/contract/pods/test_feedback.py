@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import subprocess
 
 import pytest
 from draplugin.kube import RESOURCECLAIMS
@@ -45,6 +46,24 @@ def sdl(version):
     return ["python3", "/start/sdl.py", str(version)]
 
 
+def missed_deadlines():
+    """Count how often hid-nintendo has given up on a gamepad's lights after a quarter of a second."""
+    log = subprocess.run(["dmesg"], capture_output=True, text=True, errors="replace", check=True)
+    return log.stdout.count("Failed to set players LEDs, skipping registration")
+
+
+@pytest.fixture
+def skip_without_lights():
+    """Return a function that skips the test if the driver has registered no lights in time."""
+    before = missed_deadlines()
+
+    def skip():
+        if missed_deadlines() > before:
+            pytest.skip("the machine was too slow for hid-nintendo, which registered no lights")
+
+    return skip
+
+
 def notes(node, claim):
     uid, namespace = claim["metadata"]["uid"], claim["metadata"]["namespace"]
     selector = f"--field-selector=involvedObject.uid={uid},reason=ParameterWithoutEffect"
@@ -64,7 +83,7 @@ def notes(node, claim):
     ],
 )
 async def test_rumble_and_lights_last_over_a_sleep_a_killed_relay_and_an_update(
-    stage, product, node_in_guest, programs_image, name, version
+    stage, product, node_in_guest, programs_image, skip_without_lights, name, version
 ):
     lights, of_the_driver = LIGHTS.get(name, ({}, {}))
     async with on_stage(stage, name, **SETTINGS.get(name, {})) as pad:
@@ -90,6 +109,7 @@ async def test_rumble_and_lights_last_over_a_sleep_a_killed_relay_and_an_update(
 
         for disturb in (sleep, kill, update):
             await feel_rumble(pad)
+            skip_without_lights()
             await wait_until_shown(pad, **lights)
             await disturb()
         await feel_rumble(pad)

@@ -140,12 +140,18 @@ async def test_a_phone_that_is_logged_in_stays_in(home):
     phone, link = await home.phone(), await home.invitation()
     await phone.page.goto(link.replace("https:", "http:"))
     await phone.sees("You are invited")
-    assert phone.page.url == f"{home.url}/login"
+    code = link.partition("#")[2]
+    assert phone.page.url.startswith(f"{home.url}/login")
+    await phone.page.reload()
+    await phone.sees("You are invited")
     # The answer to a first tap, which the browser drops with its cookie.
     await phone.page.evaluate("""fetch("/session", {method: "POST", credentials: "omit", redirect: "manual",
         body: new URLSearchParams(new FormData(document.forms[0]))}).then(() => null)""")
     await phone.press("Log in")
     await phone.sees("Your controllers")
+    devtools = await phone.page.context.new_cdp_session(phone.page)
+    history = (await devtools.send("Page.getNavigationHistory"))["entries"]
+    assert not [entry["url"] for entry in history if code in entry["url"]]
     for text in ("Continue", "Use this invitation instead"):
         await phone.page.goto(link)
         await phone.screen("known", "You are logged in")

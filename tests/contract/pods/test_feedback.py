@@ -49,7 +49,7 @@ def sdl(version):
 def missed_deadlines():
     """Count how often hid-nintendo has given up on a gamepad's lights after a quarter of a second."""
     log = subprocess.run(["dmesg"], capture_output=True, text=True, errors="replace", check=True)
-    return log.stdout.count("Failed to set players LEDs, skipping registration")
+    return log.stdout.count("Failed to set players LEDs, skipping registration; ret=-110")
 
 
 @pytest.fixture

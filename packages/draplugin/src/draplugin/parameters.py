@@ -93,7 +93,7 @@ def combine(kind: type[T], blocks: Iterable[Any]) -> T:
             raise ParameterError("", f"must be an object, not {codec.json_type(block)}")
         combined |= block
     for block in given:
-        # A block that is valid alone need not fit to the later blocks that override its values.
+        # Only a block that is wrong alone is checked with the values of the other blocks.
         if codec.block_problems(kind, block):
             decode(kind, combined | block)
     return decode(kind, combined)

@@ -7,7 +7,7 @@ from contextlib import nullcontext
 from dataclasses import replace
 
 import pytest
-from draplugin import DeviceNode, Hook, NetDevice, Prepared, cdi
+from draplugin import DeviceNode, Hook, Mount, NetDevice, Prepared, cdi
 from draplugin.testing import PrepareFailed
 
 from .builders import DRIVER, claim_object, claim_path, ref
@@ -128,6 +128,10 @@ def stick(name, request, path, host_path):
     return Prepared(name, "pool", (request,), (DeviceNode(path, host_path),))
 
 
+def mounted(device, host_path):
+    return replace(device, mounts=(Mount(host_path, "/dev/stick"),))
+
+
 @pytest.mark.parametrize(
     ("second", "is_refused", "has_warning"),
     [
@@ -135,8 +139,21 @@ def stick(name, request, path, host_path):
         (stick("b", "two", "/dev/stick", "/dev/ttyUSB1"), False, True),
         (stick("b", "one", "/dev/stick", "/dev/ttyUSB0"), False, False),
         (stick("b", "one", "/dev/other", "/dev/ttyUSB1"), False, False),
+        (mounted(stick("b", "one", "/dev/other", None), "/dev/ttyUSB1"), True, True),
+        (mounted(stick("b", "two", "/dev/other", None), "/dev/ttyUSB1"), False, True),
+        (mounted(stick("b", "one", "/dev/other", None), "/dev/ttyUSB0"), False, False),
+        (mounted(stick("b", "one", "/dev/stick", "/dev/ttyUSB1"), "/dev/ttyUSB0"), False, False),
     ],
-    ids=["one request", "two requests", "a file that both devices need", "two paths"],
+    ids=[
+        "one request",
+        "two requests",
+        "a file that both devices need",
+        "two paths",
+        "a mount in one request",
+        "a mount in another request",
+        "a mount of the same file",
+        "a mount that covers the device's own file",
+    ],
 )
 async def test_one_path_never_leads_to_two_devices_without_a_word(
     store, server, kubelet, caplog, second, is_refused, has_warning

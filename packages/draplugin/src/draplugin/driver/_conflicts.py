@@ -13,7 +13,7 @@ from ._model import Prepared, PreparedClaim, Refused
 
 
 def refuse_equal_paths(devices: Sequence[Prepared]) -> None:
-    """Raise Refused if one path leads to two different device files within one request."""
+    """Raise Refused if one path leads to different device files or mounts within one request."""
     first: dict[tuple[str, str], tuple[object, str]] = {}
     for device in devices:
         for path, target in _targets(device):
@@ -35,7 +35,7 @@ def warnings(claims: Iterable[PreparedClaim]) -> Iterator[str]:
     for claim in claims:
         for device in claim.devices:
             variables = [(f"environment variable {name}", it) for name, it in device.env.items()]
-            paths = [(f"device file {path}", target) for path, target in _targets(device)]
+            paths = [(f"path {path}", target) for path, target in _targets(device)]
             for subject, value in (*variables, *paths):
                 devices = devices_by_value.setdefault(subject, {})
                 devices.setdefault(value, f"{device.device} of claim {claim.ref}")
@@ -50,6 +50,9 @@ def warnings(claims: Iterable[PreparedClaim]) -> Iterator[str]:
 
 def _targets(device: Prepared) -> Iterator[tuple[str, object]]:
     """Yield each path in the container, with the numbers or the host's path that it leads to."""
-    for node in device.device_nodes:
+    mounts = {mount.container_path: mount.host_path for mount in device.mounts}
+    yield from mounts.items()
+    # A driver may mount a file at the path of a device node, which then only opens the cgroup.
+    for node in (node for node in device.device_nodes if node.path not in mounts):
         numbers = (node.type, node.major, node.minor)
         yield node.path, (node.host_path or node.path) if node.major is None else numbers

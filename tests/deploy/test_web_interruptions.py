@@ -80,7 +80,7 @@ def cluster(pytestconfig):
 
 
 def kubelets(home):
-    return standin.kubelets(ApiClient(home.kubeconfig), home.namespace)
+    return standin.kubelets(home.client, home.namespace)
 
 
 def replicas(home):
@@ -90,10 +90,10 @@ def replicas(home):
 @pytest.fixture
 def home(cluster):
     """Kodi has the only gamepad, and the game is stopped."""
-    standin.ready_node(ApiClient(cluster.kubeconfig), "den")
+    client = ApiClient(cluster.kubeconfig)
+    standin.ready_node(client, "den")
     with new_namespace(cluster.kubeconfig) as name:
-        home = Home(None, cluster.kubectl, name, None)
-        home.kubeconfig = cluster.kubeconfig
+        home = Home(client, cluster.kubectl, name, None)
         home.publish(on="hand")
         for program, count in (("kodi", 1), ("game", 0)):
             item = workload(program, containers=[{"name": program, "image": "x"}])

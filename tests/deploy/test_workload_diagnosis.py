@@ -558,7 +558,7 @@ def test_doctor_names_the_cause_and_its_advice_repairs_it(den, mishap):
     # Between the old pod and the new one, doctor already finds a wrong mount in the template. The
     # new pod is then Pending for a moment, and doctor reports that earlier step instead.
     wait_until(
-        lambda: json.loads(den.kubectl("get", "deployment/game", "-o=json")),
+        lambda: next(it for it in den.items("deployments") if it["metadata"]["name"] == "game"),
         "the new pod of the game",
         accept=has_its_new_pod,
         seconds=90,

@@ -52,6 +52,15 @@ DEVICES = {
     "remote": {**KEYS, "mouse": True, "inputKind": "remote"},
 }
 NAMES = {name: f"a0-00-00-00-00-{number:02x}" for number, name in enumerate(DEVICES)}
+# The path of each kind that the tests read. A start of kubectl would cost more than the request.
+PATHS = {
+    "pods": "/api/v1/namespaces/{}/pods",
+    "deployments": "/apis/apps/v1/namespaces/{}/deployments",
+    "statefulsets": "/apis/apps/v1/namespaces/{}/statefulsets",
+    "resourceclaims": "/apis/resource.k8s.io/v1/namespaces/{}/resourceclaims",
+    "resourceclaimtemplates": "/apis/resource.k8s.io/v1/namespaces/{}/resourceclaimtemplates",
+    "peripherals": f"/apis/{DRIVER}/v1alpha1/peripherals",
+}
 
 
 class Home:
@@ -102,7 +111,10 @@ class Home:
         ]
         found = resource_slice(DRIVER, listed)
         found["metadata"]["name"] = found["spec"]["nodeName"] = found["spec"]["pool"]["name"] = node
-        self.apply(found)
+        if self.client.get(f"{SLICES}/{node}"):
+            assert self.client.patch(f"{SLICES}/{node}", found).error is None
+        else:
+            self.client.create(SLICES, found)
 
     def has_taints(self):
         """Whether the API server keeps the taints of a device."""
@@ -113,7 +125,9 @@ class Home:
         return "taints" in json.loads(stored)["spec"]["devices"][0]
 
     def items(self, kind):
-        return json.loads(self.kubectl("get", kind, "-o=json"))["items"]
+        # Without a limit, the server answers 429 while it fills its cache of the kind
+        # (k8s.io/apiserver, pkg/storage/cacher).
+        return self.client.get(f"{PATHS[kind].format(self.namespace)}?limit=500")["items"]
 
     def held(self):
         """The devices of all claims."""
@@ -350,9 +364,10 @@ def test_use_hidraw_overrides_a_narrow_class_until_the_options_are_reset(home):
 def test_use_gives_the_pads_changes_its_wishes_and_is_undone(home, kind):
     home.publish(on="hand remote", off="drawer")
     home.apply(workload(kind=kind))
-    before, name = home.items(kind)[0], f"{kind.lower()}/game"
+    plural, name = f"{kind.lower()}s", f"{kind.lower()}/game"
+    (before,) = home.items(plural)
     assert "1. " in home.plugin("use", name, "--players=4", "--dry-run")
-    assert (home.items(kind)[0]["spec"], home.items("resourceclaimtemplates")) == (
+    assert (home.items(plural)[0]["spec"], home.items("resourceclaimtemplates")) == (
         before["spec"],
         [],
     )
@@ -367,7 +382,7 @@ def test_use_gives_the_pads_changes_its_wishes_and_is_undone(home, kind):
 
     home.plugin("use", name, "--undo")
     home.wait_for()
-    (after,) = home.items(kind)
+    (after,) = home.items(plural)
     assert (after["spec"], home.items("resourceclaimtemplates")) == (before["spec"], [])
     assert DRIVER not in json.dumps(after["metadata"]["annotations"])
 
@@ -407,7 +422,7 @@ def test_the_yaml_for_gitops_works_and_the_command_changes_nothing(home, tmp_pat
     home.apply(workload(hostUsers=False))
     printed = home.plugin("use", "game", "--players=2", "-o=yaml")
     assert (
-        home.items("deployment")[0]["metadata"]["generation"],
+        home.items("deployments")[0]["metadata"]["generation"],
         "hostUsers: false" in printed,
     ) == (1, True)
     home.apply(*yaml.safe_load_all(printed))
@@ -417,7 +432,7 @@ def test_the_yaml_for_gitops_works_and_the_command_changes_nothing(home, tmp_pat
         "#   "
     )
     home.plugin("use", "game", "--undo")
-    assert "resourceClaims" not in home.items("deployment")[0]["spec"]["template"]["spec"]
+    assert "resourceClaims" not in home.items("deployments")[0]["spec"]["template"]["spec"]
 
 
 def new_chart(home, kubectl, folder, program, lines=""):

@@ -127,7 +127,9 @@ class Home:
     def items(self, kind):
         # Without a limit, the server answers 429 while it fills its cache of the kind
         # (k8s.io/apiserver, pkg/storage/cacher).
-        return self.client.get(f"{PATHS[kind].format(self.namespace)}?limit=500")["items"]
+        listed = self.client.get(f"{PATHS[kind].format(self.namespace)}?limit=500")
+        head = {"apiVersion": listed["apiVersion"], "kind": listed["kind"].removesuffix("List")}
+        return [head | item for item in listed["items"]]
 
     def held(self):
         """The devices of all claims."""

@@ -1,4 +1,4 @@
-"""For each mishap doctor names the cause, and following its advice gives the game its controller.
+"""Each test breaks a workload, and checks that doctor names the cause and that its advice works.
 
 The API server, the controllers and the scheduler are real. The test stands in for the operator and
 the kubelets; tests/contract/play/test_conversion.py has the cases that need a container runtime.

@@ -50,19 +50,28 @@ is_ready_here() {
     done
 }
 
-# Prints POD NODE CONTAINER REASON MESSAGE for each container in a namespace that will not recover
-# by itself: it has failed three times, or it lacks its image or a valid configuration. During its
-# back-off, the state of a container is `waiting` or still `terminated`.
-failed_containers() {
+# Prints RESTARTS POD NODE CONTAINER REASON MESSAGE for each container in a namespace that is not
+# ready. A running container has no reason. During its back-off, the state of a container is
+# `waiting` or still `terminated`.
+unready_containers() {
     # shellcheck disable=SC2016 # the variables are those of the template
     kubectl -n "$1" get pods -l "$OUR_PODS" -o 'go-template=
 {{- range $pod := .items}}{{if not .metadata.deletionTimestamp}}
 {{- range $member, $list := .status}}{{if eq $member "initContainerStatuses" "containerStatuses"}}
-{{- range $container := $list}}{{with or .state.waiting .state.terminated}}
-{{$container.restartCount}} {{$pod.metadata.name}} {{$pod.spec.nodeName}} {{$container.name}} {{.reason}}
-{{- with .message}} {{printf "%q" .}}{{end}}{{end}}{{end}}{{end}}{{end}}{{end}}{{end}}' | awk '
-        $5 ~ /^(ErrImage|ImagePullBackOff|InvalidImageName|CreateContainerConfigError)/ ||
-        ($1 >= 2 && $5 ~ /Error$|CrashLoopBackOff|OOMKilled/)' | cut -d' ' -f2-
+{{- range $list}}{{if not .ready}}
+{{.restartCount}} {{$pod.metadata.name}} {{$pod.spec.nodeName}} {{.name}}
+{{- with or .state.waiting .state.terminated}} {{.reason}}
+{{- with .message}} {{printf "%q" .}}{{end}}{{end}}{{end}}{{end}}{{end}}{{end}}{{end}}{{end}}'
+}
+
+# The reasons of a container that lacks its image or a valid configuration.
+CANNOT_START='^(ErrImage|ImagePullBackOff|InvalidImageName|CreateContainerConfigError)'
+
+# Prints POD NODE CONTAINER REASON MESSAGE for each container in a namespace that will not recover
+# by itself: it has failed three times, or it cannot start.
+failed_containers() {
+    unready_containers "$1" | awk -v cannot_start="$CANNOT_START" '
+        $5 ~ cannot_start || ($1 >= 2 && $5 ~ /Error$|CrashLoopBackOff|OOMKilled/)' | cut -d' ' -f2-
 }
 
 # The errors that containerd, its shim and runc return for a probe whose container has just ended,
@@ -78,11 +87,12 @@ warnings() {
         grep -Ev "^[^ ]+ Unhealthy of .* probe errored.*($HAS_ENDED)" || true
 }
 
-# Deletes the pods that have failed earlier, and records the existing warnings so that they are not
-# printed. The user may have removed the cause of the failure, but the pod would still wait for
-# minutes in its back-off.
+# Deletes the pods that have failed earlier and not recovered, and records the existing warnings so
+# that they are not printed. The cause may be gone, but the pod would still wait for minutes in its
+# back-off. And a container that runs now may have met the cause already, and be about to fail.
 forget_failures() {
-    for pod in $(failed_containers "$1" | cut -d' ' -f1 | sort -u); do
+    for pod in $(unready_containers "$1" |
+        awk -v cannot_start="$CANNOT_START" '$1 > 0 || $5 ~ cannot_start { print $2 }' | sort -u); do
         kubectl -n "$1" delete pod "$pod" --wait=false --ignore-not-found >/dev/null
     done
     warnings "$1" >>"$work/earlier-warnings"

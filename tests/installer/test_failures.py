@@ -109,6 +109,27 @@ def test_a_failed_update_keeps_the_radio_and_does_not_fail_the_next_one(node):
     assert working < node.pinned()
 
 
+RUNNING = {"state": {"running": {}}}
+EARLIER_STATES = {
+    "in its third start": (RUNNING | {"restartCount": 2}, True),
+    "after its second start": (CRASH | {"restartCount": 1}, True),
+    "without its image": (NO_IMAGE, True),
+    "in its first start": (RUNNING, False),
+    "recovered": (RUNNING | {"restartCount": 2, "ready": True}, False),
+}
+
+
+@pytest.mark.parametrize(("status", "is_replaced"), EARLIER_STATES.values(), ids=EARLIER_STATES)
+def test_a_pod_that_was_failing_before_the_run_is_replaced(node, status, is_replaced):
+    """A start that has begun before the cause was removed still fails, and must not count."""
+    node.succeed("./install")
+    report(node, status)
+    node.run("rollout")  # creates the pod
+    node.succeed("./install")
+    deleted = node.succeed(f"{KUBECTL} get pod it -o jsonpath={{.metadata.deletionTimestamp}}")
+    assert bool(deleted) is is_replaced
+
+
 def test_a_first_install_that_was_interrupted_is_still_the_first(node):
     node.program("rollout", "kill $PPID")
     assert "Interrupted" in node.run("./install").stdout

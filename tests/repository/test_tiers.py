@@ -167,6 +167,14 @@ def test_several_shards_run_at_once_but_nothing_runs_beside_qemu(uml, cores, exp
 
 
 @pytest.mark.parametrize(
+    ("cores", "gigabytes", "at_once"), [(2, 64, 5), (4, 8, 5), (4, 16, 6), (4, 64, 9)]
+)
+def test_more_than_five_shards_at_once_need_both_cores_and_memory(cores, gigabytes, at_once):
+    (stage,) = stages("all installer browser", cores=cores, gigabytes=gigabytes)
+    assert stage.at_once == at_once
+
+
+@pytest.mark.parametrize(
     ("arguments", "job"),
     [
         ("-- -k window", "-s pytest -- -k window"),

@@ -64,7 +64,8 @@ def _test(nox: Path, request: plan.Request) -> None:
     seed.choose()
     remarks = lab.prepare(nox, request)
     uml = os.environ.get(lab.ACCEL) == lab.UML
-    stages = plan.stages(request, uml=uml, cores=len(os.sched_getaffinity(0)))
+    gigabytes = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") / 2**30
+    stages = plan.stages(request, uml=uml, cores=len(os.sched_getaffinity(0)), gigabytes=gigabytes)
     # A developer who passes options, such as -s or --list, wants to see their effect.
     failed = jobs.run_stages(nox, stages, show_output=request.has_options)
     for line in remarks:

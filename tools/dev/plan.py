@@ -53,8 +53,9 @@ class Request(NamedTuple):
 
 
 # A guest under User-Mode Linux waits for more than half of its time, so five fill two cores. Each
-# needs about 1.2 GB of memory with its control plane.
-_MOST_AT_ONCE = 5
+# needs about 1.2 GB of memory with its control plane, and takes 2 GB if they are free.
+_USUAL_AT_ONCE = 5
+_GIGABYTES_FOR_MORE = 2.5
 # The end of an argument for nox or pytest -> the key of `needs.EXTRAS` for it.
 _EXTRAS = {"arm64": "arm64", "package": "arm64"}
 
@@ -89,7 +90,9 @@ def _unknown(words: list[str]) -> str:
     return "\n".join([*lines, "Options of pytest follow --."])
 
 
-def stages(request: Request, *, uml: bool = False, cores: int = 2) -> list[Stage]:
+def stages(
+    request: Request, *, uml: bool = False, cores: int = 2, gigabytes: float = 8
+) -> list[Stage]:
     """Return the stages for a request. `uml` says whether its guests run under User-Mode Linux.
 
     A guest in QEMU gets a stage of its own, because it is too slow on a busy host: its kernel gives
@@ -104,7 +107,8 @@ def stages(request: Request, *, uml: bool = False, cores: int = 2) -> list[Stage
             side_by_side |= jobs
         else:
             alone.append(Stage(jobs))
-    planned = [Stage(side_by_side, min(2 * cores + 1, _MOST_AT_ONCE))] if side_by_side else []
+    fit_in_memory = max(_USUAL_AT_ONCE, int(gigabytes / _GIGABYTES_FOR_MORE))
+    planned = [Stage(side_by_side, min(2 * cores + 1, fit_in_memory))] if side_by_side else []
     if len(side_by_side) > 1 and uml and request.prefers_uml:
         # Otherwise one shard would compile Kubernetes on all cores beside the guest of another.
         planned.insert(0, Stage({"builds": ["-s", "builds-testing"]}))

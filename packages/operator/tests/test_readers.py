@@ -297,6 +297,32 @@ async def test_a_claim_waits_until_a_new_operator_has_read_the_reservation():
         await controller_handler(lambda: worlds.pop(0)).prepare(claim_of("games"))
 
 
+# The states that the operator observes, 20 s apart -> how many of them pass before the claim ends.
+ENDINGS = {
+    "the status has the reservation": ([ASKS | {"reservation": desk()}], 1),
+    "the status is written late": ([ASKS, ASKS | {"reservation": desk()}], 2),
+    "the status has an earlier end": ([ASKS | {"reservation": desk(99)}, ASKS | {"reservation": desk()}], 2),
+    "the status is never written": ([ASKS], 3),
+    "a plain claim": ([{"readers": ["desk"]}], 1),
+    "nothing is reserved for a gamepad": ([ASKS | {"nodes": [PAD_NODE]}], 1),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("setups", "expected"), ENDINGS.values(), ids=ENDINGS)
+async def test_a_short_claim_ends_only_when_its_reservation_is_in_the_status(setups, expected):
+    """Afterwards, nothing else says that the keyboard is reserved."""
+    seen = []
+
+    def observe():
+        setup = setups[min(len(seen), len(setups) - 1)]
+        seen.append(replace(world_with(**setup), now=build.now + 20 * len(seen)))
+        return seen[-1]
+
+    (claimed,) = world_with(**setups[0]).prepared
+    await controller_handler(observe).unprepare(claimed.claim)
+    assert len(seen) == expected
+
+
 async def test_an_event_is_repeated_until_it_is_accepted_and_ends_with_its_cause(monkeypatch):
     monkeypatch.setattr(pod_events, "RETRY_AFTER", 0)
     answers, accepted = [False, True], asyncio.Event()

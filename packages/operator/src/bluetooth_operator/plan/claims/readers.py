@@ -94,6 +94,13 @@ def _remaining(world: World, address: Address) -> Reservation | None:
     return None if world.has_reached(end) else Reservation(known.namespace, rfc3339(end))
 
 
+def is_reservation_stored(world: World, address: Address) -> bool:
+    """Return whether a device's reservation, if it has one, would outlast the claim that asks."""
+    own = reservation(world, address)
+    peripheral = world.objects.peripherals.get(address)
+    return own is None or peripheral is None or peripheral.status.reservation == own
+
+
 def is_unread(world: World, address: Address) -> bool:
     """Return whether a device may have a Peripheral that the operator has not read yet."""
     is_awaited = world.cluster is None or address in world.objects.unread

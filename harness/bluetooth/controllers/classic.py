@@ -282,15 +282,17 @@ class ClassicHidPeer(Peer):
     async def _page(self, host: Address, pause: float = _FEATURES_SECONDS) -> Connection:
         """Connect to the host, with a second try after a page timeout, and wait `pause` seconds.
 
-        btvirt checks only at the start of a page whether the host accepts connections.
+        btvirt checks only at the start of a page whether the host accepts connections. It also
+        accepts a page although the host has connected meanwhile, and the link then stalls. A real
+        radio answers "Connection Already Exists" (Core Specification, Vol 1, Part F, 2.11).
         """
         await asyncio.sleep(_PAGE_SCAN_SECONDS)
         try:
-            link = await self.device.connect(host, transport=PhysicalTransport.BR_EDR)
+            link = self.link or await self.device.connect(host, transport=PhysicalTransport.BR_EDR)
         except ConnectionError as error:
             if error.error_code != HCI_PAGE_TIMEOUT_ERROR:
                 raise
-            link = await self.device.connect(host, transport=PhysicalTransport.BR_EDR)
+            link = self.link or await self.device.connect(host, transport=PhysicalTransport.BR_EDR)
         await asyncio.sleep(pause)
         return link
 

@@ -230,10 +230,12 @@ async def test_a_wrong_passkey_a_late_cancel_and_a_blocked_device(system, phone,
 async def test_it_says_what_does_not_answer_and_recovers(system, phone, api, logins, monkeypatch):
     system.start()
     await system.ready()
-    async with page_of(system, logins) as url:
-        # The heading appears before the page's script has been loaded.
-        async with phone.page.expect_response("**/?live", timeout=120_000):
-            await log_in(phone, api, logins, url)
+    # The heading appears before the page's script has been loaded, so wait for its stream.
+    async with (
+        page_of(system, logins) as url,
+        phone.page.expect_response("**/?live", timeout=120_000),
+    ):
+        await log_in(phone, api, logins, url)
     await phone.sees("has lost its connection")
     async with page_of(system, logins, int(url.rpartition(":")[2])):
         await phone.sees("has lost its connection", is_there=False)

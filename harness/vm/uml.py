@@ -171,9 +171,12 @@ def _kernel_command(boot: Boot, agent: int) -> list[str]:
     # The flag r means read-only, and c lets several guests open the same image.
     disks = ["ubd0rc=/disks/0"]
     for number, disk in enumerate(boot.options.disks, 1):
-        # With two files, UML writes all changes to the first.
-        changes = f"/tmp/changes{number}," if disk.volatile else ""
-        disks.append(f"ubd{number}={changes}/disks/{number}")
+        if disk.volatile:
+            # With two files, UML writes all changes to the first. Without c, it would lock the
+            # second, and a guest in QEMU could not open that image meanwhile.
+            disks.append(f"ubd{number}c=/tmp/changes{number},/disks/{number}")
+        else:
+            disks.append(f"ubd{number}=/disks/{number}")
     return [
         *("/linux", f"mem={boot.options.memory}", f"ssl0=fd:{agent}"),
         *disks,

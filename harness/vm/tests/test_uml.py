@@ -32,6 +32,18 @@ def test_the_kernel_can_write_only_to_the_results_and_to_a_lasting_disk(monkeypa
     assert "--bounding-set=-all,+dac_override,+chown,+fowner" in command
 
 
+def test_the_kernel_locks_only_a_lasting_disk():
+    """Other guests use the other images at the same time. The flag c turns the lock off."""
+    disks = (Disk(Path("/lasting.img")), Disk(Path("/images.img"), volatile=True))
+    rootfs = root.Root("forky", RECIPES["forky"], Path("/root"))
+    boot = Boot(Options(disks=disks), rootfs, (), b"", Path("/logs"), Path("/work"))
+    assert [word for word in uml._kernel_command(boot, 3) if word.startswith("ubd")] == [
+        "ubd0rc=/disks/0",
+        "ubd1=/disks/1",
+        "ubd2c=/tmp/changes2,/disks/2",
+    ]
+
+
 def test_a_guest_gets_the_processor_that_the_fewest_others_use(monkeypatch):
     # Real guests of this machine must not take part.
     monkeypatch.setattr(uml, "_RESERVATION", f"test-{os.getpid()}")

@@ -323,6 +323,15 @@ async def test_a_short_claim_ends_only_when_its_reservation_is_in_the_status(set
     assert len(seen) == expected
 
 
+async def test_a_reserving_claim_ends_at_once_if_its_peripheral_is_gone():
+    """There is no status to wait for."""
+    reserved = world_with(**ASKS)
+    worlds = [replace(reserved, cluster=replace(reserved.cluster, peripherals={}))]
+    (claimed,) = reserved.prepared
+    await controller_handler(worlds.pop).unprepare(claimed.claim)
+    assert worlds == []
+
+
 async def test_an_event_is_repeated_until_it_is_accepted_and_ends_with_its_cause(monkeypatch):
     monkeypatch.setattr(pod_events, "RETRY_AFTER", 0)
     answers, accepted = [False, True], asyncio.Event()

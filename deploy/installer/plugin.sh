@@ -55,8 +55,9 @@ install_plugin() {
 download_libraries() {
     name=localhost/kubectl-bluetooth-libraries
     find_builder
+    # By default, Docker and Podman would also copy the whole archive into their logs.
     build bluetooth-operator --target plugin -t $name &&
-        $builder run --rm --network=none $name tar -c -C /plugin . | tar -x -C "$1" &&
+        $builder run --rm --network=none --log-driver=none $name tar -c -C /plugin . | tar -x -C "$1" &&
         $builder rmi $name >/dev/null
 }
 

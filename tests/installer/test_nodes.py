@@ -118,6 +118,12 @@ def test_docker_keeps_none_of_the_images_and_its_cache_is_explained(node):
     assert {call.split()[-1] for call in node.calls("docker rmi")} == node.pinned()
 
 
+def test_the_archive_of_the_plugins_libraries_stays_out_of_dockers_log(node):
+    node.succeed("./install")
+    (unpacking,) = (call for call in node.calls("docker run") if " tar " in call)
+    assert "--log-driver=none" in unpacking.split()
+
+
 def test_a_further_node_keeps_the_new_the_running_and_the_previous_images(node):
     node.succeed("./install node --tag running")
     for number, image in enumerate(node.pinned()):

@@ -31,7 +31,7 @@ class Terminal:
     """A program that runs on its own pseudo-terminal. The context manager ends it.
 
     `output` is a file for the standard output, as with `>` in a shell. `timeout` is the number of
-    seconds to wait for a text or for the end of the program.
+    seconds to wait for a text. The end of the program may take twice as long.
     """
 
     def __init__(
@@ -92,10 +92,11 @@ class Terminal:
 
     def finish(self) -> int:
         """Read the rest of the output and return the exit status."""
-        end = time.monotonic() + self._timeout
+        end = time.monotonic() + 2 * self._timeout
         while self._read(end):
             pass
-        return self._process.wait(self._timeout)
+        # A longer wait would return a status without the output that belongs to it.
+        return self._process.wait(max(0.0, end - time.monotonic()))
 
     def _read(self, end: float) -> bool:
         """Read more output. Returns False after the end of the program, or at the time `end`."""

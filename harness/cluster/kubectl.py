@@ -10,6 +10,10 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+# With fewer garbage collections, a short run of kubectl or Helm needs less processor time:
+# https://go.dev/doc/gc-guide#GOGC
+GO_SETTINGS = {"GOGC": "400"}
+
 
 class KubectlError(RuntimeError):
     """kubectl exited with a status other than 0."""
@@ -42,7 +46,7 @@ class Kubectl:
         with tempfile.TemporaryDirectory(prefix="kubectl-") as cache:
             done = subprocess.run(
                 [self.program, f"--cache-dir={cache}", *arguments],
-                env=os.environ | {"KUBECONFIG": str(self.kubeconfig)},
+                env=os.environ | GO_SETTINGS | {"KUBECONFIG": str(self.kubeconfig)},
                 input="" if stdin is None else stdin,
                 capture_output=True,
                 text=True,
@@ -68,7 +72,7 @@ class Kubectl:
             done = subprocess.run(
                 ["sh", "-ec", commands],
                 cwd=folder,
-                env=os.environ | variables,
+                env=os.environ | GO_SETTINGS | variables,
                 input="",
                 capture_output=True,
                 text=True,

@@ -10,6 +10,7 @@ from functools import partial, reduce
 import pytest
 import yaml
 
+from harness.cluster.kubectl import GO_SETTINGS
 from harness.cluster.namespace import create_namespace
 from harness.pages import block
 from harness.scenario.web import component
@@ -28,7 +29,13 @@ PAGE = (DEPLOY.parent / "docs/start/other-tools.md").read_text()
 
 def helm(*arguments, values=None, check=True, program="helm"):
     command = [conda.program(program), *arguments, *(["--values=-"] if values is not None else [])]
-    done = subprocess.run(command, input=json.dumps(values), capture_output=True, text=True)
+    done = subprocess.run(
+        command,
+        env=os.environ | GO_SETTINGS,
+        input=json.dumps(values),
+        capture_output=True,
+        text=True,
+    )
     assert not (check and done.returncode), done.stderr
     return done
 

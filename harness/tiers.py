@@ -20,16 +20,16 @@ QEMU_MARKER = "qemu"
 GUEST_MARKERS = frozenset({"cluster", "lab", "vm"})
 # A test without any of these markers is a unit test.
 NEEDS = GUEST_MARKERS | {"api", "images", "oracles"}
-# The two shards that CI runs after `./dev test`.
+# The shards that CI runs after `./dev test`.
 HOST = "host"
 MAIN_PATH = "main-path"
+STORIES = "stories"
 ONLY_QEMU = "only-qemu"
 # These unit tests start many programs, which is too costly for `./dev test`.
 _COSTLY_UNITS = (
     "harness",
     "tests/images",
     "tests/installer",
-    "tests/repository/test_installs.py",
     "tests/repository/test_limits.py",
     "tools",
 )
@@ -55,6 +55,8 @@ def home(test: str, markers: Markers) -> str:
         return HOST
     if QUICK in markers:
         return QUICK
+    if _is_in(test, shards()[STORIES].folders):
+        return STORIES
     if NEEDS.isdisjoint(markers):
         return HOST if _is_in(test, _COSTLY_UNITS) else QUICK
     return _by_folder(test, has_guest=False) or HOST

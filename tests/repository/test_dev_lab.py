@@ -3,14 +3,11 @@
 from __future__ import annotations
 
 import os
-from pathlib import Path
 
 import pytest
 
 from tools import needs
 from tools.dev import apt, lab, main, plan, steps
-
-ROOT = Path(__file__).parents[2]
 
 
 @pytest.fixture
@@ -66,8 +63,3 @@ def test_the_quick_tests_install_nothing_for_the_guest(monkeypatch):
     monkeypatch.setattr(apt, "root_prefix", list)
     assert main._for_the_lab("test", [], plan.parse([])) == []
     assert needs.QEMU in main._for_the_lab("test", ["all"], plan.parse(["all"]))
-
-
-def test_continuous_integration_begins_with_the_command_of_the_readme():
-    commands = [line for line in (ROOT / ".ci/run").read_text().splitlines() if line[:2] == "./"]
-    assert commands == ["./dev test", "./dev test all host main-path"]

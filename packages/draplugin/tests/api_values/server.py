@@ -20,6 +20,9 @@ _PLURALS = {
     "ResourceSlice": "resourceslices",
 }
 _UNKNOWN = re.compile(r'unknown field "([^"]+)"')
+# Each request gets a new connection. The server closes one that is idle for 90 seconds, and
+# http.client would then fail (k8s.io/apiserver, pkg/server/secure_serving.go).
+_HEADERS = {"Connection": "close"}
 
 
 @dataclass(frozen=True)
@@ -73,7 +76,7 @@ class ApiClient:
     ) -> tuple[int, dict[str, Any]]:
         """Send a request; return the status and the JSON object of the response."""
         content = None if body is None else body.encode()
-        self._connection.request(method, path, content, {"Content-Type": content_type})
+        self._connection.request(method, path, content, _HEADERS | {"Content-Type": content_type})
         response = self._connection.getresponse()
         response_body: dict[str, Any] = json.loads(response.read() or "{}")
         return response.status, response_body
@@ -81,7 +84,7 @@ class ApiClient:
     def changes(self, path: str, since: str) -> list[dict[str, Any]]:
         """Return the watch events of a collection after a resourceVersion."""
         query = f"watch=1&resourceVersion={since}&timeoutSeconds=1"
-        self._connection.request("GET", f"{path}?{query}")
+        self._connection.request("GET", f"{path}?{query}", headers=_HEADERS)
         return [json.loads(line) for line in self._connection.getresponse().read().splitlines()]
 
 

@@ -30,6 +30,7 @@ _COSTLY_UNITS = (
     "harness",
     "tests/images",
     "tests/installer",
+    "tests/repository/test_installs.py",
     "tests/repository/test_limits.py",
     "tools",
 )
@@ -53,13 +54,12 @@ def home(test: str, markers: Markers) -> str:
         return _guest_shard(test, markers)
     if CI in markers:
         return HOST
-    if QUICK in markers:
+    is_unit = NEEDS.isdisjoint(markers)
+    if QUICK in markers or (is_unit and not _is_in(test, _COSTLY_UNITS)):
         return QUICK
     if _is_in(test, shards()[STORIES].folders):
         return STORIES
-    if NEEDS.isdisjoint(markers):
-        return HOST if _is_in(test, _COSTLY_UNITS) else QUICK
-    return _by_folder(test, has_guest=False) or HOST
+    return HOST if is_unit else _by_folder(test, has_guest=False) or HOST
 
 
 def _release_shard(markers: Markers) -> str:

@@ -25,12 +25,12 @@ def run(folder, minutes, failing=""):
     return done.returncode, done.stdout.splitlines()
 
 
-@pytest.mark.parametrize("minutes", [(5, 8, 12), (7, 40, 12), (7, 12, 22)], ids=str)
+@pytest.mark.parametrize("minutes", [(5, 8, 12), (7, 40, 12), (7, 12, 27)], ids=str)
 def test_it_begins_with_the_command_of_the_readme_and_runs_every_shard_that_fits(tmp_path, minutes):
     assert run(tmp_path, minutes) == (0, COMMANDS)
 
 
-@pytest.mark.parametrize("minutes", [(10, 15, 45), (7, 60, 12), (7, 12, 24)], ids=str)
+@pytest.mark.parametrize("minutes", [(10, 15, 45), (7, 60, 12), (7, 12, 29)], ids=str)
 def test_it_says_that_it_skips_the_stories_if_they_may_exceed_the_limit(tmp_path, minutes):
     status, lines = run(tmp_path, minutes)
     assert (status, lines[:3]) == (0, COMMANDS[:3])

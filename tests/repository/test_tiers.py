@@ -62,6 +62,7 @@ def marked(words: str) -> dict[str, tuple[str, ...]]:
         ("tests/deploy/test_x.py", "api quick", "quick host"),
         ("tests/deploy/test_x.py", "api quick ci", "host"),
         ("tests/deploy/test_switch.py", "api", "stories oldest"),
+        ("tests/deploy/test_chart.py", "", "quick"),
         ("tests/deploy/test_chart.py", "api quick", "quick host"),
         ("tests/repository/test_installs.py", "", "stories"),
         ("tests/examples/test_alone.py", "lab", "kernel"),

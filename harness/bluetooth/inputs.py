@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import errno
 import re
+import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -42,8 +43,16 @@ def is_of(node: Node, address: str) -> bool:
 
 def wait_for(address: str, count: int, seconds: float = 60.0) -> list[Node]:
     """Wait until `count` input nodes of the peripheral receive its reports, and return them."""
+
+    def look() -> list[Node]:
+        # hid-generic has a device until udev has loaded the module of its own driver, which then
+        # replaces the nodes (__hid_bus_driver_added in drivers/hid/hid-core.c).
+        if count and len(of(address)) == count:
+            subprocess.run(["udevadm", "settle"], check=True)
+        return of(address)
+
     found = wait_until(
-        lambda: of(address),
+        look,
         f"{count} nodes of {address}",
         accept=lambda found: len(found) == count,
         seconds=seconds,

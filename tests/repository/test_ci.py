@@ -10,7 +10,10 @@ COMMANDS = ["test", "test all main-path", "test all host", "test all stories"]
 
 
 def run(folder, minutes, failing=""):
-    """`minutes` are those of the first three commands. Return the status and the printed lines."""
+    """Run the script, and return its exit status and the lines that it prints.
+
+    `minutes` says how long each of its first three commands takes. The command `failing` fails.
+    """
     stand_in = f"""
         minutes=({" ".join(map(str, minutes))} 0)
         count=0

@@ -78,6 +78,7 @@ def test_a_restore_reads_the_files_of_kubectl_and_ends_after_any_interruption(
     check_restored(kubectl, "other")
 
 
+@pytest.mark.ci
 def test_helm_installs_after_a_restore_and_a_second_one_completes_it(kubectl, plugin, tmp_path):
     assert "Saved the keys of 1 device in pads.json" in plugin("backup", "pads.json")
     assert (tmp_path / "pads.json").stat().st_mode & 0o777 == 0o600
@@ -95,6 +96,7 @@ def test_helm_installs_after_a_restore_and_a_second_one_completes_it(kubectl, pl
     check_restored(kubectl, "pads")
 
 
+@pytest.mark.ci
 def test_a_restore_gives_no_trust_back_and_a_backup_loses_no_key(kubectl, plugin):
     def change(**spec):
         kubectl("patch", "peripheral", PAD, "--type=merge", "-p", json.dumps({"spec": spec}))
@@ -164,6 +166,7 @@ def test_doctor_finds_the_keys_in_another_namespace_and_its_command_fetches_them
     assert " backup " not in plugin("doctor", status=3)
 
 
+@pytest.mark.ci
 def test_an_encrypted_key_is_recognised_replaced_only_on_request_and_adopted(kubectl, plugin):
     def put(body):
         kubectl("delete", "secret", body["metadata"]["name"], "-n", OLD, "--ignore-not-found")

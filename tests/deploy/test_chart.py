@@ -187,6 +187,7 @@ def test_radios_can_be_given_by_their_addresses(deployed):
     assert objects["ConfigMap", "bluetooth-web"]["data"]["RADIOS"] == names
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize(
     ("url", "tls"),
     [("", [{"hosts": ["pads.home"]}]), ("http://pads.home", None), ("https://proxy.home", None)],
@@ -416,6 +417,7 @@ def test_a_rollback_works_and_keeps_the_class(empty_cluster, tmp_path, program):
     assert run("rollback", "old") == (uid, edited if program == "helm" else spec)
 
 
+@pytest.mark.ci
 def test_no_step_in_the_life_of_a_release_deletes_a_key(empty_cluster):
     kubectl = empty_cluster.kubectl
     where = (f"--kubeconfig={empty_cluster.kubeconfig}", f"--namespace={NAMESPACE}")
@@ -459,6 +461,7 @@ def test_no_step_in_the_life_of_a_release_deletes_a_key(empty_cluster):
     assert kubectl("get", "daemonsets", "-n", NAMESPACE, "-oname") == ""
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("program", ["helm", "helm 3"])
 def test_an_update_keeps_the_values_the_key_file_and_the_logins(empty_cluster, program):
     kubectl = empty_cluster.kubectl

@@ -109,6 +109,7 @@ def test_a_cluster_can_be_left_with_the_pairings_or_without_anything(kubectl):
     kubectl.shell(DELETE_EVERYTHING)
 
 
+@pytest.mark.ci
 def test_deleting_both_files_keeps_the_keys_and_everything_can_be_deleted_afterwards(kubectl):
     install(kubectl)
     pair_and_play(kubectl)

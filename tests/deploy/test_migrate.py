@@ -109,6 +109,7 @@ def assert_migrated(kubectl):
     assert snapshot.absinfo == NODE.absinfo
 
 
+@pytest.mark.ci
 def test_it_prints_its_plan_saves_a_backup_and_copies_each_layout(kubectl, plugin, tmp_path):
     before, originals = versions(kubectl), entries(kubectl, go_operator.NAMESPACE)
     assert f"Copy the key of {PAD} to Secret bluetooth-system/" in plugin("migrate", "--dry-run")
@@ -170,6 +171,7 @@ def test_after_the_crds_of_the_last_release_the_time_of_pairing_is_that_of_the_c
     assert pad["status"]["pairedAt"] == pad["metadata"]["creationTimestamp"]
 
 
+@pytest.mark.ci
 def test_a_later_run_replaces_no_key_and_brings_no_unpaired_device_back(kubectl, plugin):
     plugin("migrate", "--yes")
     kubectl(

@@ -140,6 +140,7 @@ async def test_a_backup_keeps_a_block_and_the_settings(s, plugin, kubectl, tmp_p
     assert await until(lambda: s.fleet.is_usable(s.pad), PATIENCE)
 
 
+@pytest.mark.ci
 async def test_a_key_that_a_user_has_replaced_is_not_written_back(s, plugin, tmp_path):
     file, old = str(tmp_path / "pads.json"), s.pad.key
     await plugin("backup", file)

@@ -207,10 +207,7 @@ async def test_a_missing_object_raises_not_found(client: Api) -> None:
         await client.get(RESOURCESLICES, "missing")
 
 
-async def test_two_instances_do_not_overwrite_each_other_without_a_pause(
-    client, driver, node, caplog
-):
-    caplog.set_level("INFO")
+async def test_two_instances_do_not_overwrite_each_other_without_a_pause(client, driver, node):
     async with (
         SlicePublisher(client, driver, node) as old,
         SlicePublisher(client, driver, node) as new,
@@ -218,10 +215,9 @@ async def test_two_instances_do_not_overwrite_each_other_without_a_pause(
         await old.publish([Device("a", {"version": 1})])
         await new.publish([Device("a", {"version": 2})])
         await until(lambda: not old.publication.complete, "the old instance waits")
-        assert caplog.text.count(": generation") == 4
-        assert (await slices_of(client, driver))[0]["spec"]["devices"][0]["attributes"] == {
-            "version": {"int": 2}
-        }
+        (stored,) = await slices_of(client, driver)
+        assert stored["metadata"]["generation"] == 4, "each has published, and corrected once"
+        assert stored["spec"]["devices"][0]["attributes"] == {"version": {"int": 2}}
         await new.stop()
         assert (await old.publish([Device("a", taints=(Taint("x/y", "NoExecute"),))])).complete
 

@@ -185,8 +185,9 @@ async def agree(plugin, program, arguments, *texts):
         for question in questions:
             await expect(terminal, rf"{question}.*\[y/N\]")
             terminal.press("y\n")
-        await expect(terminal, result)
+        # The wait for a text is shorter than the command's --timeout. The wait for its end is not.
         await succeed(terminal)
+        await expect(terminal, result)
     print(terminal.plain)
 
 

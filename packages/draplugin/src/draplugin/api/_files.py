@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import json
 import math
-import os
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
@@ -77,7 +76,10 @@ def read_documents(text: str, file: str = "") -> Iterator[Document]:
 def _dedented(text: str) -> str:
     # textwrap.dedent keeps a string for each line, and empties lines of tabs that kubectl refuses.
     indents = {match[0] for match in _INDENT.finditer(text)}
-    margin = os.path.commonprefix([*indents])  # noqa: RUF071 - these are not paths
+    # What the first and the last string in sorted order share, all strings share.
+    first, last = min(indents, default=""), max(indents, default="")
+    differences = (place for place, character in enumerate(first) if character != last[place])
+    margin = first[: next(differences, None)]
     return text.removeprefix(margin).replace(f"\n{margin}", "\n") if margin else text
 
 

@@ -139,6 +139,19 @@ def test_a_file_that_was_pasted_or_saved_on_windows_has_the_same_values(indent, 
     assert second["v"] == "é\n  b\n"
 
 
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [
+        ("", ""),
+        ("    a\n\n  b", "  a\n\nb"),
+        ("\ta\n  b", "\ta\n  b"),
+        (" \ta\n   b\n  c", "\ta\n  b\n c"),
+    ],
+)
+def test_only_the_indentation_that_all_lines_share_is_ignored(text, expected):
+    assert files._dedented(text) == expected
+
+
 def test_an_indented_line_costs_hardly_more_memory_than_its_text():
     text = "a:\n" + "  #\n" * 50_000
     tracemalloc.start()

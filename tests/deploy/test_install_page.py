@@ -124,6 +124,31 @@ def test_deleting_both_files_keeps_the_keys_and_everything_can_be_deleted_afterw
     assert remaining(kubectl) == ""
 
 
+@pytest.mark.ci
+def test_everything_is_deleted_although_a_deleted_policy_refuses_for_a_moment(kubectl):
+    """The API server can miss the deletion of a Peripheral, and reloads its policies once a second.
+
+    To make that certain, these copies refuse without a Peripheral, and stay until the commands pause.
+    """
+    kubectl.shell(block(KUBECTL_PAGE, "Create the namespace"))
+    for document in yaml.safe_load_all((ROOT / "deploy/crds/removal.yaml").read_text()):
+        for field in ("paramKind", "paramRef", "matchConditions", "variables"):
+            document["spec"].pop(field, None)
+        if "validations" in document["spec"]:
+            document["spec"]["validations"] = [{"expression": "false"}]
+        kubectl.apply(document)
+    wait_until(lambda: label_refusal(kubectl), "the refusal for the label")
+    assert "denied" in refusal(kubectl, "delete", "namespace", NAMESPACE)
+
+    late_deletion = """sleep() {
+        kubectl delete validatingadmissionpolicybindings,validatingadmissionpolicies --all
+        command sleep "$1"
+    }
+    """
+    kubectl.shell(late_deletion + DELETE_EVERYTHING)
+    assert remaining(kubectl) == ""
+
+
 def test_nothing_is_deleted_while_a_relay_waits(kubectl):
     install(kubectl)
     kubectl.shell(KEEP_THE_PAIRINGS, ROOT)
